@@ -1,23 +1,23 @@
-// What the control server needs of the agent, which lies above it.
+// The protocols through which the control server calls the agent, since it cannot import that higher module.
 
 import Base
 import Control
 import Recording
 import System
 
-/// A node that can be asked from any thread. Answers come on some thread.
+/// The local node. Any thread may call it, and the completions run on an unspecified thread.
 package protocol NodeAccess: Sendable {
-  /// How things stand.
+  /// Takes a snapshot of the node's current state.
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void)
   /// Hands a group over; answers when that is done, or refused.
   func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void)
-  /// Ends the manual handover by which this node has a group, if it has it by one.
+  /// Ends the hold on failback that a manual handover of the group to this node has set, if there is one.
   func resumeFailback(of group: String)
   /// Switches maintenance; answers when every group has settled.
   func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void)
-  /// Says for how long faults are injected on purpose; nil when that is over.
+  /// Announces that a drill injects faults for this long; nil when the drill has ended.
   func noteDrill(for span: Duration?)
-  /// Hands over what was recorded of the last minutes; nil when nothing was.
+  /// Returns the flight recording of the last minutes; nil if nothing was recorded.
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void)
 }
 

@@ -19,7 +19,7 @@ package final class RequestRouter: ControlHandler {
   private let eventLoop: any EventLoop
   private let probes: NIOLoopBoundBox<ProbeRunner?>
   private let reloader: NIOLoopBoundBox<Reloader?>
-  /// How long an operator waits for a disk.
+  /// How long a response waits for a write to disk.
   private static let diskTimeout: TimeAmount = .milliseconds(500)
   /// How many records `why` shows.
   private static let historyLength = 40
@@ -108,7 +108,7 @@ package final class RequestRouter: ControlHandler {
 
   // MARK: Answers
 
-  /// Asks the node something that it answers itself.
+  /// Forwards a request to the node, which sends the response itself.
   private func ask(_ reply: @Sendable (Response) -> Void, _ question: (any NodeAccess) -> Void) {
     do throws(Failure) {
       question(try status.node())
@@ -117,7 +117,7 @@ package final class RequestRouter: ControlHandler {
     }
   }
 
-  /// Has a report made, and an answer of it; or says why there is none.
+  /// Builds a status report and passes it to `answer`, or replies with the failure.
   private func report(
     on group: String?,
     _ reply: @escaping @Sendable (Response) -> Void,
@@ -126,7 +126,7 @@ package final class RequestRouter: ControlHandler {
     look(at: group, reply) { report, _ in answer(report) }
   }
 
-  /// The same with what the kernel does not have, and why.
+  /// Builds a status report, and passes it on with the routing entries that the kernel has refused.
   private func look(
     at group: String?,
     _ reply: @escaping @Sendable (Response) -> Void,
@@ -142,7 +142,7 @@ package final class RequestRouter: ControlHandler {
     }
   }
 
-  /// Reports on all that is counted.
+  /// Answers `stats`.
   private func count(_ reply: @escaping @Sendable (Response) -> Void) {
     status.look { [status, journal, probes, balancing, eventLoop] look in
       do throws(Failure) {
@@ -192,7 +192,7 @@ package final class RequestRouter: ControlHandler {
     }
   }
 
-  /// Keeps what was recorded of the last minutes.
+  /// Answers `record` by saving the flight recording of the last minutes.
   private func record(_ reply: @escaping @Sendable (Response) -> Void) {
     ask(reply) { node in
       node.capture { [flights] flight in
@@ -206,7 +206,7 @@ package final class RequestRouter: ControlHandler {
     }
   }
 
-  /// What probes have found; nothing where there are none.
+  /// Fetches the probes' recent results, which are empty if this node runs no probes.
   private static func histories(
     of probes: ProbeRunner?,
     _ completion: @escaping @Sendable ([ProbeKey: ProbeHistory]) -> Void
@@ -235,7 +235,7 @@ package final class RequestRouter: ControlHandler {
     }
   }
 
-  /// Why a group stands as it does; the report is about that group alone.
+  /// Builds the answer to `why` from a status report that contains only that group.
   private func explanation(_ report: StatusReport) -> WhyReport {
     let group = report.groups[0]
     return WhyReport(

@@ -1,11 +1,11 @@
-// The asking side of the control socket: opens a connection for each request, waits for the answer, and turns what can
-// go wrong into errors that say what to do. It blocks: for the CLI and the drill, not for an event loop.
+// The client of the control socket. It opens a connection for each request, and its errors tell the user what to do. It
+// blocks, so it must not be used on an event loop.
 
 package struct ControlClient: Sendable {
   private let expectedPath: String
   /// The socket's path. It is looked up each time, because a witness may start after its client.
   package var path: String { ControlSocket.locate(expectedPath) }
-  /// How long to wait for an answer that the daemon has at hand.
+  /// The timeout for requests that the daemon answers at once.
   package var patience: Duration = .seconds(5)
   /// How long to wait for a handover or for maintenance to take hold.
   package var changePatience: Duration = .seconds(60)
@@ -14,7 +14,7 @@ package struct ControlClient: Sendable {
     expectedPath = path
   }
 
-  /// Asks and returns the answer; a refusal is an answer here.
+  /// Sends a command and returns the response. A refusal is returned as a response, not thrown.
   package func ask(_ command: Command, token: String? = nil) throws(ControlError) -> Response {
     var connection = try ControlConnection.open(path: path)
     let deadline = Deadline(command.isChange ? changePatience : patience)
@@ -58,7 +58,7 @@ package struct ControlClient: Sendable {
 }
 
 extension ControlClient {
-  /// How the cluster, or one group of it, stands.
+  /// Fetches the status of the cluster, or of one group.
   package func status(group: String? = nil) throws(ControlError) -> StatusReport {
     try ask(.status(group: group, watch: false)).statusReport()
   }
@@ -87,49 +87,49 @@ extension ControlClient {
     try ask(.events(since: since, limit: limit, follow: false, matching: filter)).eventRecords()
   }
 
-  /// How the probes stand and have stood.
+  /// Fetches the probes' current states and recent results.
   package func probes(group: String? = nil) throws(ControlError) -> ProbesReport {
     let answer = try ask(.probes(group: group))
     if case .probes(let report) = answer { return report }
     throw answer.asError
   }
 
-  /// Has an attempt of a probe made now.
+  /// Runs a probe once, now.
   package func probe(_ name: String, group: String? = nil) throws(ControlError) -> ProbeTrialReport {
     let answer = try ask(.probe(name: name, group: group))
     if case .trial(let report) = answer { return report }
     throw answer.asError
   }
 
-  /// How a group came to stand as it does.
+  /// Fetches the explanation of a group's current state.
   package func why(group: String) throws(ControlError) -> WhyReport {
     let answer = try ask(.why(group: group))
     if case .why(let report) = answer { return report }
     throw answer.asError
   }
 
-  /// Has the last minutes kept.
+  /// Makes the daemon save its flight recording of the last minutes.
   package func record() throws(ControlError) -> RecordingReport {
     let answer = try ask(.record)
     if case .recording(let report) = answer { return report }
     throw answer.asError
   }
 
-  /// How the virtual services stand.
+  /// Fetches the state of the virtual services.
   package func services(group: String? = nil) throws(ControlError) -> ServicesReport {
     let answer = try ask(.services(group: group))
     if case .services(let report) = answer { return report }
     throw answer.asError
   }
 
-  /// Gives a server of a virtual service no new connections, or ends that.
+  /// Begins or ends the drain of a real server.
   package func drainServer(_ request: ServerDrainRequest) throws(ControlError) -> ServerDrainReport {
     let answer = try ask(.drain(request))
     if case .drain(let report) = answer { return report }
     throw answer.asError
   }
 
-  /// Has configuration and key read again, and returns the verdict.
+  /// Makes the daemon reload its configuration and key, and returns the result.
   ///
   /// - Parameters:
   ///   - check: Changes nothing, and only asks whether the files are in force.
@@ -160,7 +160,7 @@ extension Response {
     throw asError
   }
 
-  /// This answer as the error that it is when something else was asked.
+  /// The error to throw when this response is not of the expected kind.
   var asError: ControlError {
     switch self {
     case .failure(let failure): .refused(failure)

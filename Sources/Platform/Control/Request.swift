@@ -31,25 +31,25 @@ package enum Command: Hashable, Sendable {
   case maintenance(on: Bool, forSeconds: Int?)
   /// The last `limit` journal records after the one numbered `since`; `follow` to go on with those to come.
   case events(since: UInt64?, limit: Int, follow: Bool, matching: EventFilter = EventFilter())
-  /// How a group came to stand as it does.
+  /// Explain a group's current state.
   case why(group: String)
-  /// What has been counted and measured, with the status of the whole cluster.
+  /// Report the counters and measurements, with the status of the whole cluster.
   case stats
-  /// How the probes of all groups, or of one, stand and have stood.
+  /// Report the probes' states and recent results, for all groups or for one.
   case probes(group: String?)
   /// Make an attempt of a probe now, step by step; the group is needed where several have a probe of this name.
   case probe(name: String, group: String?)
-  /// Keep what was recorded of the last minutes.
+  /// Save the flight recording of the last minutes.
   case record
-  /// How the virtual services of all groups, or of one, stand.
+  /// Report the virtual services of all groups, or of one.
   case services(group: String?)
-  /// Give a server of a virtual service no new connections, or end that.
+  /// Begin or end the drain of a real server.
   case drain(ServerDrainRequest)
   /// Read configuration and key again; with `check`, only say whether they are in force. `all` is for every cluster of a witness.
   case reload(check: Bool, all: Bool)
   /// Note in the journal that a drill begins or goes on; nil when it has ended.
   case drillMark(DrillMark?)
-  /// End the manual handover by which this node has a group, without a move.
+  /// Allow failback again after a manual handover to this node. The command itself moves nothing.
   case resumeFailback(group: String)
 
   /// The word in `command`.
@@ -78,7 +78,7 @@ package enum Command: Hashable, Sendable {
     "drain", "reload", "drill-mark", "resume-failback",
   ]
 
-  /// Whether it changes how the cluster stands, or has something run, which only root may.
+  /// Whether the command changes the cluster or runs something, and therefore needs root.
   package var isChange: Bool {
     switch self {
     case .handover, .maintenance, .probe, .record, .drain, .reload, .drillMark, .resumeFailback: true
@@ -107,14 +107,14 @@ package enum Command: Hashable, Sendable {
   }
 }
 
-/// What is wanted of one server of a virtual service.
+/// A request to begin or end the drain of a real server.
 package struct ServerDrainRequest: Hashable, Sendable {
   /// The service, and its group where several have one of this name.
   package var service: String
   package var group: String?
   /// Its address, with the port where several have the same one.
   package var server: String
-  /// Whether it is to get no new connections, and for how many seconds; nil until told otherwise.
+  /// Whether to begin or end the drain, and its length in seconds, which is nil for an indefinite one.
   package var isOn: Bool
   package var seconds: Int?
 

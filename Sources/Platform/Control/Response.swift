@@ -7,7 +7,7 @@ import FoundationEssentials
 package enum Response: Hashable, Sendable {
   /// To `status`; one line of many when watching.
   case status(StatusReport)
-  /// To `events`, `drill-mark` and `resume-failback`; one line of many when following, the first holding what is past.
+  /// To `events`, `drill-mark` and `resume-failback`. When following, the first of many lines holds the past events.
   case events([EventRecord])
   /// To `why`.
   case why(WhyReport)
@@ -133,7 +133,7 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
     package static let timeout = Code(rawValue: "timeout")
     /// Too many connections.
     package static let busy = Code(rawValue: "busy")
-    /// The daemon failed at something that it should not fail at.
+    /// An unexpected error in the daemon.
     package static let `internal` = Code(rawValue: "internal")
   }
 
@@ -151,20 +151,20 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
 
   package var description: String { hint.map { "\(message)\n\($0)" } ?? message }
 
-  /// That a token was sent to a node that has none.
+  /// The refusal of an action token by a node that has none configured.
   package static let actionsAreOff = Failure(
     .notPermitted,
     "actions are not enabled on this node",
     hint: "run `baton keygen --action-token`, and name the file as `action-token-file` under `control`"
   )
 
-  /// The one wording for a group that is not there: names those that are.
+  /// The failure for an unknown group, which lists the known ones.
   package static func unknownGroup(_ name: String, known: [String]) -> Failure {
     let list = known.isEmpty ? "this cluster has no groups" : "groups are: \(known.joined(separator: ", "))"
     return Failure(.unknownGroup, "there is no group \"\(name)\"", hint: list)
   }
 
-  /// The one wording for a node that is not there: names those that are.
+  /// The failure for an unknown node, which lists the known ones.
   package static func unknownNode(_ name: String, known: [String]) -> Failure {
     Failure(.unknownNode, "there is no node \"\(name)\"", hint: "nodes are: \(known.joined(separator: ", "))")
   }

@@ -6,7 +6,7 @@ import Heartbeats
 import Journal
 
 extension Snapshot {
-  /// Reports on a node, by its position.
+  /// Builds the report on the node with this index in the configuration.
   func report(node index: Int) -> NodeReport {
     let name = settings.nodes[index].name
     guard let session = node.session(with: index) else {

@@ -1,4 +1,4 @@
-// How things stood at one moment, and the report that is made of it.
+// The agent's state at one moment, from which status reports are built.
 
 import BGP
 import Base
@@ -27,13 +27,13 @@ package struct Snapshot: Sendable {
   package var signingKeys: [Int: UInt8] = [:]
   /// The node's own addresses that do not work.
   package var ownAddresses: [IPAddress: OwnAddresses.Fault] = [:]
-  /// The ways to peers on which this host does not let heartbeats go.
+  /// The paths to peers on which this host's kernel refuses to send heartbeats.
   package var sending: [SendingFaults.PeerPath: SendingFaults.Fault] = [:]
   /// The routes and rules that should be here and are not.
   package var missingRouting: [RoutingEntry: Errno] = [:]
   /// The interfaces on which a peer answers ARP but no echo request, by the peer's name.
   package var unansweredEchoes: [String: [String]] = [:]
-  /// What is wrong with the advertisements that groups have heard of late.
+  /// Warnings about the VRRP advertisements that each group has received recently.
   package var routerWarnings: [WireID: [String]] = [:]
   package var isRealtime: Bool = false
   package var gate: GateState = .off
@@ -44,15 +44,15 @@ package struct Snapshot: Sendable {
   package var measurements = Measurements()
   package var connections = ConnectionCounts()
   package var healthPorts: [WireID: HealthPortReport] = [:]
-  /// How the hooks of each group stand, by its name.
+  /// The state of each group's hooks, by group name.
   package var hooks: [String: [HookReport]] = [:]
   /// A sentence for each program that has failed its test, by the group's name.
   package var programFaults: [String: [String]] = [:]
-  /// How the groups stand whose provider runs here.
+  /// The state of the cloud providers that run on this host, by group.
   package var providers: [WireID: ProviderStatus] = [:]
-  /// How the arbiter outside of the cluster does; nil where there is none, or before it was asked.
+  /// The state of the external arbiter; nil if there is none, or it has not been asked yet.
   package var arbiter: ArbiterState?
-  /// What the speaker has last said of each session.
+  /// The last state that the speaker has reported for each BGP session.
   package var bgpSessions: [BGPSessionStatus] = []
   /// Why the speaker is not running.
   package var speakerProblem: String?
@@ -112,7 +112,7 @@ package struct Snapshot: Sendable {
     )
   }
 
-  /// How long it is until then, to a hundredth; zero when it is over.
+  /// The milliseconds until `end`, to two decimal places; zero if it has passed.
   func milliseconds(until end: Instant) -> Double { Double(max(end - node.time, .zero).nanoseconds / 10_000) / 100 }
 
   private var rejections: [String: UInt64] {
@@ -129,14 +129,14 @@ extension Node.Rejections {
 
 package enum GateState: Hashable, Sendable {
   case on
-  /// The configuration wants none.
+  /// The configuration disables the gate.
   case off
-  /// The kernel has none to offer, for this cause.
+  /// The gate could not be set up, for this reason.
   case unavailable(String)
 
   package var isOn: Bool { self == .on }
 
-  /// Why there is none that was wanted.
+  /// Why the gate is missing although it is configured.
   package var problem: String? {
     if case .unavailable(let cause) = self { cause } else { nil }
   }

@@ -5,30 +5,30 @@ import Election
 import Settings
 import System
 
-/// The ways to peers on which heartbeats are refused.
+/// Tracks the paths to peers on which the kernel refuses to send heartbeats.
 package struct SendingFaults: Sendable {
-  /// The way to a peer over a path, by their positions.
+  /// One heartbeat path to one peer, as indexes into the configuration.
   package struct PeerPath: Hashable {
     package let path: Int
     let peer: Int
 
     package init(path: Int, peer: Int) { (self.path, self.peer) = (path, peer) }
 
-    /// What happened to it, for the journal.
+    /// Builds the journal event for a change on this path.
     package func event(_ news: News, _ settings: ClusterSettings) -> HostEvent {
       .heartbeats(from: settings.node.boundAddresses[path], to: settings.nodes[peer].addresses[path], news)
     }
   }
 
   package struct Fault: Hashable {
-    /// What the kernel said last.
+    /// The error of the last failed send.
     package let cause: Errno
-    /// How many heartbeats it has refused.
+    /// The number of failed sends.
     package let count: UInt64
     package let last: Instant
   }
 
-  /// What is worth an event.
+  /// A change that the journal records.
   package enum News: Hashable {
     case began(Errno)
     case ended(count: UInt64)
@@ -41,9 +41,9 @@ package struct SendingFaults: Sendable {
 
   package init() {}
 
-  /// Notes how the sending of a heartbeat went.
+  /// Records the result of sending a heartbeat.
   ///
-  /// - Parameter cause: Why it was refused; nil when it left.
+  /// - Parameter cause: The error; nil if the heartbeat was sent.
   package mutating func note(_ cause: Errno?, on route: PeerPath, at now: @autoclosure () -> Instant) -> News? {
     guard cause != nil || !faults.isEmpty else { return nil }
     let former = faults[route]
@@ -56,7 +56,7 @@ package struct SendingFaults: Sendable {
     return .ended(count: former.count)
   }
 
-  /// Forgets all: peers and paths may have changed.
+  /// Clears all faults, because a reload may have changed the indexes of peers and paths.
   package mutating func removeAll() { faults.removeAll() }
 }
 

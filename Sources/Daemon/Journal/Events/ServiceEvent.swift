@@ -1,11 +1,11 @@
-// What happens to virtual services as records for people and scripts.
+// The journal records about virtual services.
 
 import Balancing
 import Base
 import Control
 import Health
 
-/// What tells a service from all others.
+/// Identifies a virtual service by its group and its name.
 package struct ServiceName: Hashable, Sendable, CustomStringConvertible {
   package let group: String
   package let service: String

@@ -10,34 +10,34 @@ import Glibc
 import Logging
 import System
 
-/// The memory between two incarnations of an agent, as a file.
+/// The state that survives a restart of the agent.
 package struct StateFile: Codable, Equatable {
   /// The highest term known of each group, by name.
   var terms: [String: UInt64] = [:]
   /// The last term in which this node was master, by group name.
   var masterTerms: [String: UInt64]?
-  /// The manual handovers by which this node has groups, by group name.
+  /// The manual handovers that have made this node master, by group name.
   var handovers: [String: Handover]?
-  /// The groups that this node has, by name.
+  /// The groups of which this node is master, by name.
   var incumbencies: [String: Incumbency]?
   var isInMaintenance = false
   /// When maintenance ends, by the wall clock: the boot clock does not outlive the host's boot.
   var maintenanceUntil: Timestamp?
-  /// How much was left of it when that was written: a wall clock may be wrong, then or at the next start.
+  /// The remaining maintenance time when the file was written. It caps the end time in case the wall clock is wrong.
   var maintenanceMilliseconds: Int64?
-  /// The longest interval by which a node of the cluster was known to live.
+  /// The longest heartbeat interval that any node of the cluster was known to use.
   var longestIntervalMicroseconds: Int64?
   /// The addresses of the configuration that was in force.
   package var addresses: [Address] = []
-  /// Its routes and rules, as text.
+  /// The routes and rules of that configuration, as text.
   package var routing: [String] = []
-  /// The last agent.
+  /// The agent that last ran with this file.
   var agent: Agent?
-  /// The servers that an operator keeps without new connections.
+  /// The real servers that `baton drain` has taken out of rotation.
   package var drains: [DrainedServer] = []
-  /// The nodes on which all had last agreed.
+  /// The last list of voters on which all nodes agreed.
   var voters: [String]?
-  /// The past of the databases that groups follow, by group name.
+  /// The history of the database roles that groups follow, by group name.
   var roles: [String: StoredRole]?
   /// The `handover-only` lists in force, by group name.
   var handoverOnly: [String: StoredHandoverOnlyList]?
@@ -55,21 +55,21 @@ package struct StateFile: Codable, Equatable {
     var priorities: UInt64
   }
 
-  /// An agent, and the boot of its host: the same file may be on two hosts, of which one is a copy.
+  /// Identifies a run of the agent. The boot ID tells whether the file comes from another boot or a cloned host.
   package struct Agent: Codable, Hashable {
     var incarnation: UInt64
     var hostBoot: String
   }
 
-  /// The last agent since this host's boot.
+  /// The incarnation of the previous agent; nil if it ran before this boot or on another host.
   package var predecessor: UInt64? { agent?.hostBoot == AliveMark.presentBoot ? agent?.incarnation : nil }
 
   /// The file's name in the state directory.
   static let name = "state.json"
 
-  /// Reads what the last incarnation left; nothing when there was none.
+  /// Reads the state file, or returns an empty state if there is none.
   ///
-  /// - Returns: What can be used of it, and the names of the fields that cannot.
+  /// - Returns: The usable state, and the names of the damaged fields.
   static func load(directory: String) throws(StateFileError) -> (file: StateFile, damaged: [String]) {
     let path = "\(directory)/\(name)"
     let content: FileContent
@@ -83,7 +83,7 @@ package struct StateFile: Codable, Equatable {
     return found
   }
 
-  /// The same of a file's content; nil when nothing of it can be used.
+  /// Decodes a state file's content; nil if none of it is usable.
   package static func read(_ bytes: [UInt8]) -> (file: StateFile, damaged: [String])? {
     (try? JSONDecoder().decode(TolerantStateFile.self, from: Data(bytes))).map { ($0.file, $0.damaged) }
   }
@@ -99,7 +99,7 @@ package struct StateFile: Codable, Equatable {
     }
   }
 
-  /// Each byte of a configuration makes less than eight here.
+  /// The state needs less than eight bytes for each byte of the configuration.
   private static let maximumSize = ConfigurationText.maximumSize * 8
 }
 
@@ -109,7 +109,7 @@ package struct DrainedServer: Codable, Hashable, Sendable {
   package var service: String
   /// Its address and port.
   package var server: String
-  /// When it ends by itself, by the wall clock; nil for never.
+  /// When the drain ends, by the wall clock; nil if it is indefinite.
   package var until: Timestamp?
 
   package init(group: String, service: String, server: String, until: Timestamp? = nil) {
@@ -124,14 +124,14 @@ extension StateFile.Address {
 }
 
 extension VirtualAddress {
-  /// Nil for one that no file can have got from Baton.
+  /// Nil if the stored address is not valid.
   package init?(_ former: StateFile.Address) {
     guard let address = IPAddress(former.address) else { return nil }
     self.init(address: address, prefixLength: former.prefixLength, interface: former.interface)
   }
 }
 
-/// Why the memory could not be read or written.
+/// Why the state file could not be read or written.
 enum StateFileError: Error, CustomStringConvertible {
   case system(SystemError)
   case unreadable(path: String, cause: String)
@@ -147,7 +147,7 @@ enum StateFileError: Error, CustomStringConvertible {
 }
 
 extension StateFile {
-  /// What an earlier incarnation left. A damaged memory is reported and done without, because the address must answer.
+  /// Loads the previous agent's state. A damaged file is logged and ignored, so that it cannot keep the VIPs down.
   package static func remembered(in directory: String, _ logger: Logger) -> StateFile {
     do throws(StateFileError) {
       let (file, damaged) = try load(directory: directory)

@@ -16,7 +16,7 @@ package final class StateStore: Sendable {
     var file: StateFile
     var lastServed: LastServed
     var isChanged = false
-    /// The names of all groups that there have been: a term may come after its group was removed.
+    /// The names of all groups, including removed ones, since a term may be reported after its group was removed.
     var groups: [WireID: String] = [:]
   }
 
@@ -26,10 +26,10 @@ package final class StateStore: Sendable {
   /// Many terms change together when many groups move; they are written once.
   private let debouncer: Debouncer
   private static let delay: TimeAmount = .milliseconds(50)
-  /// Thousands move in turns, and their file takes longer to write than a turn lasts.
+  /// Delays writes further with very many groups, which move in batches faster than their large file can be written.
   private let slowDebouncer: Debouncer
   private static let manyGroups = 1000
-  /// A disk that is full may have room again.
+  /// Repeats a failed write, since a full disk may have room again later.
   private let retry: Debouncer
   static let retryDelay: TimeAmount = .seconds(5)
 
@@ -46,13 +46,13 @@ package final class StateStore: Sendable {
     retry = Debouncer(Self.retryDelay, on: eventLoop)
   }
 
-  /// Learns the groups, and keeps their addresses and what goes with them at once: they are about to be used.
+  /// Applies a configuration. Its addresses, routes and rules are written at once, because they may soon be installed.
   package func configure(_ settings: ClusterSettings) {
     change(at: .now) { state in
       let former = state.file
       for group in settings.groups { state.groups[WireID(name: group.name)] = group.name }
       state.file.addresses = settings.groups.flatMap(\.virtualAddresses).map { StateFile.Address($0) }
-      // A name that comes back may be another database's.
+      // The roles of removed groups are dropped, since a later group of the same name may follow another database.
       let names = Set(settings.groups.map(\.name))
       state.file.roles = state.file.roles?.filter { names.contains($0.key) }
       state.file.handoverOnly = state.file.handoverOnly?.filter { names.contains($0.key) }
@@ -87,18 +87,18 @@ package final class StateStore: Sendable {
     }
   }
 
-  /// Keeps the manual handover by which this node has a group.
+  /// Stores the manual handover that has made this node master of a group; nil removes it.
   package func keepHandover(_ handover: LastingHandover?, of group: WireID) {
     let stored: StateFile.Handover? = handover.map { StateFile.Handover(term: $0.term, priorities: $0.priorities) }
     keep(stored, of: group, in: \.handovers, at: .afterMoves)
   }
 
-  /// Keeps whether this node has a group.
+  /// Stores that this node is master of a group; nil removes the record.
   package func keepIncumbency(_ incumbency: Incumbency?, of group: WireID) {
     keep(incumbency, of: group, in: \.incumbencies, at: .afterMoves)
   }
 
-  /// Keeps the change of master that a record of the journal tells of, if any.
+  /// Stores the change of master that a journal record describes, if any.
   package func keepMasters(from record: EventRecord) { change(at: .afterMoves) { $0.lastServed.take(record) } }
 
   /// When a node was last master of a group. To be called on the store's loop.
@@ -106,12 +106,12 @@ package final class StateStore: Sendable {
     state.value.lastServed.entries[group]?.times[node]
   }
 
-  /// Keeps the past of a group's database. A promotion that a crash of the host would lose must not wait.
+  /// Stores the role history of a group's database. It is written at once, so that a crash cannot lose a promotion.
   package func keepRole(_ memory: RoleMemory, of group: WireID) {
     keep(memory == RoleMemory() ? nil : StoredRole(memory), of: group, in: \.roles, at: .now)
   }
 
-  /// Keeps a group's `handover-only` list in force.
+  /// Stores the `handover-only` list that is in force for a group.
   package func keepHandoverOnly(_ record: HandoverOnlyRecord?, of group: WireID) {
     change(at: .afterMoves) { state in
       let stored: StoredHandoverOnlyList? = record.map { StoredHandoverOnlyList($0) }
@@ -122,7 +122,8 @@ package final class StateStore: Sendable {
     }
   }
 
-  /// Keeps the longest interval by which a node is known to live. That node's lease is about to grow.
+  /// Stores the longest heartbeat interval of any node. It is written at once, because that node's lease is about to
+  /// grow.
   package func keepInterval(_ interval: Duration) {
     change(at: .now) { state in
       state.file.longestIntervalMicroseconds = interval.nanoseconds / 1000
@@ -149,7 +150,7 @@ package final class StateStore: Sendable {
     }
   }
 
-  /// Keeps which agent runs.
+  /// Stores the incarnation of the running agent and the host's boot ID.
   package func keepAgent(_ incarnation: UInt64) {
     change(at: .now) { state in
       state.file.agent = StateFile.Agent(incarnation: incarnation, hostBoot: AliveMark.presentBoot)
@@ -166,7 +167,7 @@ package final class StateStore: Sendable {
     }
   }
 
-  /// Has written what is still to be written, and then calls back.
+  /// Writes any pending change, and then calls `completion`.
   package func close(completion: @escaping @Sendable () -> Void) {
     eventLoop.execute { [self] in
       writeIfChanged()
@@ -191,7 +192,7 @@ package final class StateStore: Sendable {
     }
   }
 
-  /// - Parameter change: Changes the file; whether it did.
+  /// - Parameter change: Modifies the state, and returns whether anything has changed.
   private func change(at moment: Moment, _ change: @escaping @Sendable (inout State) -> Bool) {
     eventLoop.execute { [self] in
       guard change(&state.value) else { return }
@@ -221,7 +222,7 @@ package final class StateStore: Sendable {
 }
 
 extension StateFile {
-  /// What a new node is to know of this.
+  /// The stored state in the form with which a node starts.
   ///
   /// - Parameter now: The present moment by the node's clock, which does not outlive the host's boot.
   package func memory(at now: Instant) -> Node.Memory {

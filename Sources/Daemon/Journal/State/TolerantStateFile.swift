@@ -4,7 +4,7 @@
 import Control
 import Election
 
-/// What can be used of a state file.
+/// Decodes the usable fields of a state file, and lists the damaged ones.
 struct TolerantStateFile: Decodable {
   private(set) var file = StateFile()
   /// The fields that cannot be used.
@@ -18,7 +18,7 @@ struct TolerantStateFile: Decodable {
   init(from decoder: any Decoder) throws {
     let fields = try decoder.container(keyedBy: Field.self)
     for (name, term) in take([String: Tolerant<UInt64>].self, .terms, from: fields) ?? [:] {
-      // No cluster gets there by changes of masters, and its peers would not follow.
+      // A larger term must be corrupt: no cluster has that many elections, and the peers would reject it.
       if let term = term.value, term <= Terms.longestJump {
         file.terms[name] = term
       } else {
@@ -64,9 +64,8 @@ struct TolerantStateFile: Decodable {
   }
 }
 
-/// A value among others, any of which may be damaged.
+/// An element of a collection that decodes as nil if it is damaged, so that the other elements survive.
 private struct Tolerant<Value: Decodable>: Decodable {
-  /// Nil when it is.
   let value: Value?
 
   init(from decoder: any Decoder) throws { value = try? Value(from: decoder) }

@@ -86,7 +86,7 @@ extension GroupReport {
     return list
   }
 
-  /// Two primaries, and former ones, with the ways out.
+  /// Findings about two primaries at once or a superseded primary, with their remedies.
   private var primaryFindings: [Finding] {
     // A server that is down may come back as a replica, which ends the matter.
     let former: [GroupNodeReport] = nodes.filter { $0.supersededBy != nil && primaries?.contains($0.node) == true }

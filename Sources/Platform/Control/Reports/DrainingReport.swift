@@ -4,7 +4,7 @@ import Base
 package struct DrainingReport: Codable, Hashable, Sendable {
   /// How many are still open; nil until they have been counted.
   @Nullable package var connections: Int?
-  /// How long it is until the rest is reset.
+  /// The time until the remaining connections are reset.
   package var remainingMilliseconds: Int64
 
   package init(connections: Int?, remainingMilliseconds: Int64) {

@@ -1,4 +1,4 @@
-// What `services` and `drain` are answered with: how the virtual services stand on the reporting node.
+// The responses to `services` and `drain`, which describe the virtual services of the reporting node.
 
 /// The virtual services of the reporting node.
 package struct ServicesReport: Codable, Hashable, Sendable {
@@ -7,7 +7,7 @@ package struct ServicesReport: Codable, Hashable, Sendable {
   /// When the report was made.
   package var time: Timestamp
   package var groups: [ServicesOfGroup]
-  /// Why nothing is known of connections; nil when that is not so.
+  /// Why the connection counters could not be read; nil if they were read.
   @Nullable package var countersProblem: String?
 
   package init(node: String, time: Timestamp, groups: [ServicesOfGroup], countersProblem: String?) {
@@ -40,9 +40,9 @@ package struct ServiceReport: Codable, Hashable, Sendable {
   }
 
   package var name: String
-  /// What belongs to it, such as `192.0.2.10:80/tcp` or `mark 7`.
+  /// The traffic that the service matches, such as `192.0.2.10:80/tcp` or `mark 7`.
   package var traffic: [String]
-  /// As ipvsadm(8) calls it.
+  /// The scheduler's name in ipvsadm(8).
   package var scheduler: String
   package var state: State
   /// The weight of the fit servers, and how much they need to get connections.
@@ -50,9 +50,9 @@ package struct ServiceReport: Codable, Hashable, Sendable {
   package var quorum: Int
   /// The server that takes over below the quorum; nil when there is none.
   @Nullable package var sorryServer: String?
-  /// Why the kernel does not have it as it should be; nil when it does.
+  /// Why the service could not be installed in IPVS as configured; nil if it was.
   @Nullable package var problem: String?
-  /// What went through on this node since it was added here; nil when the kernel does not have it.
+  /// The traffic since the service was added on this node; nil if IPVS does not have it.
   @Nullable package var counted: TrafficReport?
   /// In the order of the configuration.
   package var servers: [ServerReport]
@@ -81,18 +81,18 @@ package struct ServerReport: Codable, Hashable, Sendable {
   package var name: String
   /// How packets get there: `nat`, `dr` or `tunnel`.
   package var forwarding: String
-  /// Its configured share, and the one that it has now; nil while it is left out.
+  /// The configured weight, and the current one, which is nil while the server is out of the service.
   package var weight: Int
   @Nullable package var share: Int?
-  /// What its probe amounts to; `passing` for one without a probe.
+  /// The verdict of the server's probe; `passing` if it has no probe.
   package var verdict: ProbeReport.Verdict
   /// What the last failure was; nil when there was none, or when it passes.
   @Nullable package var failure: String?
-  /// Set while an operator lets it have no new connections.
+  /// Set while the server is drained.
   @Nullable package var drain: ServerDrainState?
   /// Connections that are open now; nil when the kernel does not have the server.
   @Nullable package var connections: Int?
-  /// What went there since it was added; nil when the kernel does not have it.
+  /// The traffic since the server was added; nil if IPVS does not have it.
   @Nullable package var counted: TrafficReport?
 
   package init(
@@ -112,10 +112,10 @@ package struct ServerReport: Codable, Hashable, Sendable {
   }
 }
 
-/// A server that gets no new connections by an operator's word.
+/// The drain of a real server by `baton drain`.
 package struct ServerDrainState: Codable, Hashable, Sendable {
   package var since: Timestamp
-  /// When it gets them again by itself; nil for never.
+  /// When the drain ends; nil if it is indefinite.
   @Nullable package var until: Timestamp?
   /// Whether all its connections have ended.
   package var done: Bool
@@ -125,11 +125,11 @@ package struct ServerDrainState: Codable, Hashable, Sendable {
   }
 }
 
-/// What went through, in all and in the last seconds.
+/// The traffic of a service or server, as totals and as recent rates.
 package struct TrafficReport: Codable, Hashable, Sendable {
   package var connections: UInt64
   package var bytesIn: UInt64
-  /// Nothing where servers answer directly.
+  /// Zero if the servers reply to clients directly.
   package var bytesOut: UInt64
   package var connectionsPerSecond: UInt64
   package var bytesInPerSecond: UInt64
@@ -149,9 +149,9 @@ package struct TrafficReport: Codable, Hashable, Sendable {
   }
 }
 
-/// How a server stands that is drained, or was.
+/// The response to `drain`: the state of the server after its drain has begun or ended.
 package struct ServerDrainReport: Codable, Hashable, Sendable {
-  /// The node that was asked: others send clients to the server as before.
+  /// The node that was asked. A drain applies to that node only.
   package var node: String
   package var group: String
   package var service: ServiceReport
