@@ -7,7 +7,7 @@ import Health
 import Settings
 import System
 
-/// Looks at the files that matter on this host.
+/// Checks the owners and permissions of the configuration, the secrets and the programs on this host.
 package enum HostFiles {
   /// - Parameter path: The configuration's own file.
   /// - Returns: What is wrong: errors for what batond refuses, warnings for what it goes on with.
@@ -24,7 +24,7 @@ package enum HostFiles {
     return diagnostics
   }
 
-  /// A file that batond itself reads. That it cannot be read has been said where it is read.
+  /// Checks a file that batond itself reads. An unreadable file is reported by the code that reads it, not here.
   ///
   /// - Parameter risk: The end of the warning about a group's write access.
   private static func check(_ role: String, at path: String, risk: String = "") -> [Diagnostic] {
@@ -64,7 +64,7 @@ package enum HostFiles {
     }
     var obstacle: String? = inspection.obstacle
     if obstacle != nil, HelperLink.isThere {
-      // The agent's sandbox may only hide the program.
+      // The agent's sandbox may hide a program that exists, so the helper, which would run it, decides.
       obstacle = if case .cannotRun(let cause)? = program.test() { cause } else { nil }
     }
     if let obstacle {
@@ -96,12 +96,12 @@ package enum HostFiles {
       weaknesses.allSatisfy({ $0.cause == .owner(place.owner) })
     else { return nil }
     let numbers: String = "\(place.owner):\(place.group)"
-    // The database calls a user without an entry by its number.
+    // UserDatabase returns the UID as the name of a user without an entry.
     let name: String? = (try? UserDatabase(path: UserDatabase.systemPath))?.user(numbers)?.name
     return if let name, name != "\(place.owner)" { name } else { "\"\(numbers)\"" }
   }
 
-  /// A file in a home directory has the same weakness at each level, and one way out of them all.
+  /// Drops diagnostics with the same cause and remedy, which a file in a home directory has for each directory level.
   private static func withoutRepeats(
     _ weaknesses: [PathWalk.Weakness],
     _ describe: (PathWalk.Weakness) -> Diagnostic

@@ -3,7 +3,7 @@
 import CLinux
 import Glibc
 
-/// All places on the way to a file, the file last.
+/// The directories and symlinks that lead to a file, followed by the file itself.
 package struct PathWalk: Hashable, Sendable {
   /// A directory, link or file on the way.
   package struct Entry: Hashable, Sendable {
@@ -28,9 +28,9 @@ package struct PathWalk: Hashable, Sendable {
 
   package init(_ places: [Entry]) { self.places = places }
 
-  /// Goes to a file, as path_resolution(7) describes it.
+  /// Resolves a path as path_resolution(7) describes.
   ///
-  /// - Throws: Where it cannot go on, and why.
+  /// - Throws: The component at which resolution fails, and the cause.
   package init(to path: String) throws(SystemError) {
     var places = [try Self.look(at: "/")]
     var rest = Self.names(in: path.utf8.first == Self.slash ? path : Self.workingDirectory + "/" + path)
@@ -59,7 +59,7 @@ package struct PathWalk: Hashable, Sendable {
     self.places = places
   }
 
-  /// As many as the kernel follows.
+  /// The kernel's limit on symlinks in one path.
   private static let mostLinks = 40
   /// Paths are split as bytes. As a Character, a slash merges with a combining mark behind it.
   private static let slash = UInt8(ascii: "/")
@@ -70,7 +70,7 @@ package struct PathWalk: Hashable, Sendable {
     return String(cString: buffer)
   }
 
-  /// The names between the slashes, the first one last.
+  /// The components of a path, in reverse order.
   private static func names(in path: String) -> [String] {
     path.utf8.split(separator: slash).reversed().map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
   }
@@ -143,7 +143,8 @@ extension PathWalk.Weakness: CustomStringConvertible {
 // MARK: Read and execute access
 
 extension PathWalk.Entry {
-  /// Whether the mode gives a user a right, S_IROTH or S_IXOTH. Root lacks only that to run what nobody may run.
+  /// Whether the mode grants a user S_IROTH or S_IXOTH. Root is denied only the execution of a file without any execute
+  /// bit.
   package func grants(_ right: mode_t, to user: uid_t, in groups: [gid_t]) -> Bool {
     if user == 0 { return right != S_IXOTH || !isRegularFile || isExecutable }
     let shift: mode_t = user == owner ? 6 : groups.contains(group) ? 3 : 0

@@ -1,14 +1,14 @@
-// The files that probes need: certificates, keys and passwords. Whether they are there is said when the configuration
-// is read, not an hour after a restart.
+// Checks the certificates, keys and passwords of probes when the configuration is read, so that a missing file is
+// reported at once.
 
 import Base
 import Glibc
 import Health
 import System
 
-/// Looks whether the files that a configuration names are there.
+/// Checks that the probes' files can be read.
 package enum ProbeFiles {
-  /// The largest file that is taken for one of certificates, in bytes.
+  /// The size limit of a certificate file, in bytes.
   private static let maximumSize = 4 << 20
 
   /// - Throws: Every file that cannot be read, and why.

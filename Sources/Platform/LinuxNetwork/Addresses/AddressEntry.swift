@@ -17,22 +17,24 @@ struct AddressEntry: Hashable {
   let place: Key
   let prefixLength: Int
 
-  /// Whether other addresses can be its secondaries.
+  /// Whether this is an IPv4 address with a subnet, in which other addresses can be its secondaries.
   var isShared: Bool { place.address.family == .v4 && prefixLength < 32 }
 
-  /// What a primary address has in common with its secondaries.
+  /// The subnet and interface, which a primary address shares with its secondaries.
   var subnet: AddressEntry {
     let network = Key(address: place.address.network(prefixLength), interface: place.interface)
     return AddressEntry(place: network, prefixLength: prefixLength)
   }
 
-  /// Long enough for a deletion, and short should this process die in the middle of it.
+  /// The lifetime of the temporary /32 addresses. It outlasts a deletion, and expires soon if this process dies
+  /// meanwhile.
   private static let placeholderLifetime: Duration = .seconds(3)
 
-  /// Deletes entries, and nothing else; the cause of each that failed.
+  /// Deletes entries and restores the secondaries that the kernel deletes with them. Returns each entry's error, or
+  /// nil.
   static func delete(_ entries: [AddressEntry], over socket: inout NetlinkSocket) -> [Errno?] {
     let dependents: [Listed] = dependents(of: entries, over: &socket)
-    // A /32 keeps each of them local meanwhile, so that it loses no packet and no route.
+    // A temporary /32 keeps each secondary address local during the deletion, so that it loses no packet and no route.
     let placeholders: [AddressEntry] = dependents.map { AddressEntry(place: $0.address.place, prefixLength: 32) }
     let refusals: [Errno?] = socket.perform(count: placeholders.count) { number throws(Errno) in
       try AddressRequest(placeholders[number]).add(lifetime: placeholderLifetime, isKnown: false)
@@ -49,7 +51,7 @@ struct AddressEntry: Hashable {
     return outcomes
   }
 
-  /// An address with the kernel's own description, which adds it again as it was.
+  /// An address with its netlink payload, from which it can be added again unchanged.
   private typealias Listed = (address: InstalledAddress, payload: ArraySlice<UInt8>)
 
   /// The addresses that the kernel may delete together with these.

@@ -11,7 +11,7 @@ import System
 struct AddressPrefixes {
   typealias Key = AddressEntry.Key
 
-  /// A VIP that may have its prefix.
+  /// A VIP that may be installed with its configured prefix length instead of as a host address.
   struct Candidate {
     let place: Key
     let subnet: Subnet
@@ -23,9 +23,10 @@ struct AddressPrefixes {
   private var nodeAddresses: Set<IPAddress> = []
   /// Where each node address was seen last, since a DHCP client may have taken it away for a moment.
   private var homes: [IPAddress: Int32] = [:]
-  /// Only those that are shorter than the address.
+  /// The prefix lengths of the VIPs that are not installed as /32 or /128.
   private var lengths: [Key: Int] = [:]
-  /// Whether a further VIP of a subnet gets its prefix. It spares the groups of one takeover a look at the table each.
+  /// Whether the next VIP of each subnet gets its prefix. This cache saves an address dump for each group of a
+  /// takeover.
   private var vacancies: [Subnet: Bool] = [:]
   /// Whether a review is due, or has failed.
   private(set) var isUnsettled: Bool = false
@@ -57,7 +58,7 @@ struct AddressPrefixes {
     return AddressEntry(place: place, prefixLength: lengths[place] ?? address.width)
   }
 
-  /// Decides on VIPs that are about to be added.
+  /// Chooses the prefix lengths of VIPs that are about to be added.
   mutating func choose(for candidates: [Candidate], over socket: inout NetlinkSocket) {
     var leftovers: [Key: [InstalledAddress]] = [:]
     if candidates.contains(where: { vacancies[$0.subnet] == nil }) {
@@ -74,7 +75,7 @@ struct AddressPrefixes {
     }
   }
 
-  /// Takes an entry as another process of Baton's has left it, until the next review.
+  /// Accepts the prefix length with which another process of Baton has left a VIP, until the next review.
   mutating func adopt(_ entry: AddressEntry) {
     note(entry)
     isUnsettled = true
@@ -92,7 +93,7 @@ struct AddressPrefixes {
     guard !held.isEmpty || !lengths.isEmpty else { return }
     guard let installed = Self.installed(over: &socket) else { return isUnsettled = true }
     survey(held, among: installed)
-    // One that has its prefix keeps it.
+    // VIPs that already have their prefix come first, so that they keep it.
     let ordered: [Candidate] =
       held.filter { lengths[$0.place] != nil }
       + held.filter { lengths[$0.place] == nil }.sorted { $0.place.address < $1.place.address }
@@ -108,7 +109,7 @@ struct AddressPrefixes {
     }
   }
 
-  /// The kernel cannot change a prefix, so a new entry takes the place of the old one. Whether that has worked.
+  /// Replaces an entry, since the kernel cannot change a prefix length in place. Returns whether it succeeded.
   private mutating func replace(
     _ present: [InstalledAddress],
     by entry: AddressEntry,
@@ -141,12 +142,12 @@ struct AddressPrefixes {
     return true
   }
 
-  /// Looks which of the subnets have no address but these VIPs.
+  /// Finds the subnets in which the host has no address other than these VIPs.
   private mutating func survey(_ candidates: [Candidate], among installed: [InstalledAddress]) {
     let own: [InstalledAddress] = installed.filter { !$0.isOurs }
     for address in own where nodeAddresses.contains(address.address) { homes[address.address] = address.interfaceIndex }
     let places = Set<Key>(candidates.map(\.place))
-    // Those of groups that came earlier, and of another cluster on this host.
+    // These are the VIPs of groups that were added earlier, or of another cluster on this host.
     let primaries: [InstalledAddress] = installed.filter {
       $0.isOurs && $0.entry.isShared && !$0.flags.contains(.secondary) && !places.contains($0.place)
     }

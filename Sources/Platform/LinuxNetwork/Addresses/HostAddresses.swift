@@ -10,9 +10,9 @@ import System
 /// The addresses of a host, and which of them are held.
 struct HostAddresses: ~Copyable, Sendable {
   private var socket: NetlinkSocket
-  /// The indexes of the interfaces that have what this process put there.
+  /// The interface index of each address that this process has added.
   private var held: [VirtualAddress: Int32] = [:]
-  /// For addresses that drain with a virtual MAC address, the interface below, by which their answers leave.
+  /// For draining addresses with a virtual MAC address, the parent interface through which their replies leave.
   private var detours: [VirtualAddress: Int32] = [:]
   /// Whether `AddressOrder` has failed, so that the next refresh tries again.
   private var isOrderUnsettled = false
@@ -47,7 +47,7 @@ struct HostAddresses: ~Copyable, Sendable {
     }
   }
 
-  /// The same without the interfaces' names.
+  /// Lists the host's addresses without resolving the names of their interfaces.
   private mutating func installed() throws(Errno) -> [InstalledAddress] {
     try socket.dump(Int(RTM_GETADDR)) { message in InstalledAddress(message) { _ in "" } }
   }
@@ -56,7 +56,7 @@ struct HostAddresses: ~Copyable, Sendable {
 
   // MARK: Adding
 
-  /// Adds addresses, or brings them up to date; the cause of each that failed.
+  /// Adds or updates addresses, and returns each one's error, or nil.
   mutating func add(_ addresses: [VirtualAddress], lifetime: Duration?) -> [Errno?] {
     let places = places(of: addresses)
     let held = held
@@ -149,7 +149,7 @@ struct HostAddresses: ~Copyable, Sendable {
 
   // MARK: Removing
 
-  /// Removes addresses; the cause of each that failed.
+  /// Removes addresses, and returns each one's error, or nil.
   mutating func remove(_ addresses: [VirtualAddress]) -> [Errno?] {
     let held = held
     if !routing.isIdle {
@@ -187,8 +187,8 @@ struct HostAddresses: ~Copyable, Sendable {
     }
   }
 
-  /// Removes what another process of Baton's has put there: under whatever prefix length, and for an address that exists but
-  /// once, on whatever interface.
+  /// Removes addresses that another process of Baton has added, with any prefix length. They are removed from any
+  /// interface, unless they are link-local.
   private mutating func removeOthers(_ addresses: [VirtualAddress]) -> [Errno?] {
     let strays: [InstalledAddress]
     do throws(Errno) {
@@ -219,7 +219,7 @@ struct HostAddresses: ~Copyable, Sendable {
     return outcomes
   }
 
-  /// A refusal to remove an address; nil where it says that the address cannot answer: it is not there, its interface is
+  /// Filters out the errors of a removal that mean that the address is already gone: it is absent, its interface is
   /// gone, or (ENXIO) its interface has no IPv6.
   private static func failure(_ cause: Errno?) -> Errno? {
     cause.flatMap { [EADDRNOTAVAIL, ENODEV, ENXIO].contains($0.code) ? nil : $0 }
@@ -227,7 +227,7 @@ struct HostAddresses: ~Copyable, Sendable {
 
   // MARK: Routes
 
-  /// Looks whether everything is there that goes with what is held.
+  /// Reconciles the interfaces, prefixes, address order, routes and rules of the held addresses.
   mutating func reviewRoutes() {
     reviewInterfaces()
     settlePrefixes()
@@ -238,7 +238,7 @@ struct HostAddresses: ~Copyable, Sendable {
 
   private mutating func settleOrder() { isOrderUnsettled = (try? AddressOrder.restore(held, over: &socket)) == nil }
 
-  /// Has the interfaces for virtual MAC addresses as they should be. An address that went with one is missed by the node.
+  /// Reconciles the interfaces for virtual MAC addresses. The node itself notices an address that vanished with one.
   private mutating func reviewInterfaces() {
     guard !interfaces.isIdle else { return }
     _ = places(of: held.keys.filter { interfaces.interface(of: $0) != nil })
@@ -264,7 +264,7 @@ struct HostAddresses: ~Copyable, Sendable {
     return moveHeld()
   }
 
-  /// Puts what is held onto the interfaces where it belongs now; the addresses that have moved.
+  /// Moves the held addresses to the interfaces where they now belong, and returns those that have moved.
   private mutating func moveHeld() -> [VirtualAddress] {
     let moving = held.keys.filter { interfaces.isElsewhere($0, than: held[$0]) }
     guard !moving.isEmpty else { return [] }
@@ -287,7 +287,7 @@ struct HostAddresses: ~Copyable, Sendable {
     return interfaces.restored.map { .restored(.interface($0)) } + routing.news + services.takeNews()
   }
 
-  /// What should be there besides the addresses and is not, each with the cause.
+  /// The routes, rules and services that the kernel has refused, each with its error.
   var refused: [RoutingEntry: Errno] { routing.refused.merging(services.refused) { _, new in new } }
 
   // MARK: Virtual services
@@ -298,7 +298,7 @@ struct HostAddresses: ~Copyable, Sendable {
 
   mutating func reviewServices() { services.review() }
 
-  /// Has the services there that go with what is held now.
+  /// Reconciles the virtual services with the held addresses.
   mutating func settleServices() {
     if !services.isIdle { services.follow { [held] in held[$0] != nil } }
   }
@@ -308,7 +308,7 @@ struct HostAddresses: ~Copyable, Sendable {
 
   mutating func withdraw(_ sync: ServiceSync) -> Errno? { services.remove(sync) }
 
-  /// Looks which of the subnets need a route, and has it there.
+  /// Installs the subnet routes that the held addresses need, and deletes those that are no longer needed.
   private mutating func settleRoutes() {
     guard !routes.isEmpty, let installed = try? installed() else { return }
     let unneeded = routes.settle(among: installed.filter { !$0.isOurs })
@@ -316,7 +316,8 @@ struct HostAddresses: ~Copyable, Sendable {
     installRoutes()
   }
 
-  /// Has the routes there for as long as the addresses. A refusal is left at that: what is served without is served.
+  /// Installs the subnet routes with the lifetime of the addresses. Errors are ignored, since a VIP is still useful
+  /// without.
   private mutating func installRoutes() {
     let needed = routes.needed
     guard !needed.isEmpty else { return }
@@ -326,7 +327,8 @@ struct HostAddresses: ~Copyable, Sendable {
 
   // MARK: Interfaces
 
-  /// Has nothing leave from the virtual MAC addresses of these addresses. The new route is there before the old way closes.
+  /// Stops these addresses from sending with their virtual MAC addresses. Their routes move to the parent interface
+  /// first.
   mutating func setDraining(_ addresses: Set<VirtualAddress>) throws(Errno) {
     var wanted: [VirtualAddress: Int32] = [:]
     for address in addresses where held[address] != nil { wanted[address] = interfaces.parent(of: address) }

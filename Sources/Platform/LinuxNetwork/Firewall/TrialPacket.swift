@@ -21,7 +21,7 @@ package struct TrialPacket: Sendable {
   /// Bytes of a header, or a fact about the packet.
   enum Value {
     case known([UInt8])
-    /// Anything but these.
+    /// The value is unknown, except that it is none of these.
     case otherThan([[UInt8]])
   }
 
@@ -39,7 +39,7 @@ package struct TrialPacket: Sendable {
   /// The names of the interfaces; nil for any but the loopback interface.
   private(set) var input: String? = nil
   private(set) var output: String? = nil
-  /// The addresses that no client has.
+  /// The nodes' addresses, which the source of a client's packet is known not to be.
   private(set) var nodes: [IPAddress] = []
 
   private static let ephemeralPort: UInt16 = 50_000
