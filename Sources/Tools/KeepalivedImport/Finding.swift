@@ -1,10 +1,10 @@
-// What there is to say about a file: each thing once, with its place.
+// The findings that the import reports about keepalived's files.
 
 import Base
 
 /// One remark of the report.
 package struct Finding: Hashable, Sendable {
-  /// What became of something, the gravest first.
+  /// The outcome for a part of the file, most severe first.
   package enum Kind: Int, CaseIterable, Comparable, Sendable {
     /// It cannot be read, or could mean two things. Nothing is written.
     case mistake
@@ -21,7 +21,7 @@ package struct Finding: Hashable, Sendable {
   }
 
   package let kind: Kind
-  /// Nil for what no line says.
+  /// Nil if the finding concerns no particular line.
   package let place: FileLine?
   /// The word of keepalived that it is about; nil for none in particular.
   package let word: String?

@@ -1,4 +1,4 @@
-// From a POST to the command that it asks for. Whether the token is right is for batond alone to say.
+// Converts a POST into a command for the control socket. Only batond verifies the token.
 
 import Control
 import HTTPTypes

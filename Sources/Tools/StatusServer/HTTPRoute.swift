@@ -1,17 +1,17 @@
-// What can be asked for. Only an action changes anything.
+// The HTTP routes of baton-web. All except the actions are read-only.
 
 import Control
 
-/// What a path names.
+/// The resource that a request's path names.
 enum HTTPRoute: Hashable, Sendable {
-  /// The page, and what keeps it fresh.
+  /// The status page, and the stream of its updates.
   case page, live
   /// Whether this program runs, and whether the agent answers it.
   case health, readiness
   case status, events, services
   /// The agent's numbers for Prometheus.
   case metrics
-  /// The OpenAPI document about all of this.
+  /// The OpenAPI document of these routes.
   case description
   /// Whether the group of this name is in this state here.
   case role(group: String, GroupReport.State)

@@ -1,4 +1,4 @@
-// All that is read of a request behind the HTTP library, in one place that a fuzzer can reach without a server.
+// Runs all of baton-web's own request parsers, so that a fuzzer can reach them without a server.
 
 import HTTPTypes
 import HummingbirdCore

@@ -63,7 +63,7 @@ struct Responder: Sendable {
       return try Response(json: try EventQuery(request.uri).select(from: view.events))
     case .services:
       let status = try current(view)
-      // Before the first answer nothing is known of them, and that is not to be taken for none.
+      // An empty list would claim that there are no services, so this is an error until the agent has answered.
       guard let services = view.services else {
         throw Refusal(.serviceUnavailable, Failure(.noAnswer, "\(status.node) has not reported its services yet"))
       }

@@ -54,7 +54,7 @@ struct Diagnose: ParsableCommand {
     do throws(ConfigurationErrors) {
       // Only root may read the key.
       let own = try Check.examine(config, node: nil, withoutKey: geteuid() != 0)
-      // The daemon's own word on a file that is not in force is among the findings.
+      // If the daemon has reported an unapplied file, that is already a finding, so the comparison is skipped.
       diagnosis.take(own, at: config, running: status?.unappliedFile == nil ? status?.configuration : nil)
       if geteuid() != 0 { diagnosis.add(.notice, "the firewall was not checked, because only root may read it") }
       let listeners = ListenerCheck(own.settings)

@@ -111,7 +111,7 @@ struct Drain: ParsableCommand {
   /// How many seconds a host may take to count connections, which it does twice a second.
   private static let patience = 5
 
-  /// Waits for the last connection; whether it has ended before the drain has.
+  /// Waits until the server's last connection closes. Returns false if the drain ends first.
   private func waitForEnd(_ report: inout ServerDrainReport, _ client: ControlClient) throws(ControlError) -> Bool {
     var uncounted = 0
     while let drain = report.server.drain, !drain.done {

@@ -2,14 +2,14 @@
 
 import Base
 
-/// Puts the cluster together, and collects what is to be said about it.
+/// Builds the cluster, and collects the findings for the report.
 struct ClusterBuilder {
   let hosts: [ImportedHost]
   private(set) var cluster: ClusterFile
   var findings: [Finding] = []
   private(set) var takeovers: [Takeover] = []
-  /// What each host calls the interfaces of all groups, also where that is the same: a new name holds for the whole
-  /// file.
+  /// Each host's names for the interfaces of all groups. Unchanged names are included, because a renaming applies to
+  /// all groups and could conflict with them.
   private var interfaceNames: [Int: [String: String]] = [:]
 
   init(hosts: [ImportedHost], _ options: ImportOptions) {
@@ -65,7 +65,7 @@ struct ClusterBuilder {
     }
   }
 
-  /// Where hosts call the group's interface differently.
+  /// Records the hosts' own names for a group's interfaces, and reports conflicting ones.
   private mutating func rename(_ interfaces: [Int: [String: String]]) {
     for (host, names) in interfaces {
       for (name, own) in names.sorted(by: { $0.key < $1.key }) {
@@ -84,7 +84,7 @@ struct ClusterBuilder {
     }
   }
 
-  /// Names have other characters there, and appear once.
+  /// Gives each group a unique name that consists of the characters that Baton allows.
   private mutating func nameGroups() {
     var taken: Set<String> = []
     for index in cluster.groups.indices {
@@ -143,7 +143,7 @@ struct ClusterBuilder {
 }
 
 extension Tracker {
-  /// Whether it means this check.
+  /// Whether this tracker refers to the check.
   func finds(_ check: Check) -> Bool {
     guard check.name == name else { return false }
     switch (kind, check.kind) {

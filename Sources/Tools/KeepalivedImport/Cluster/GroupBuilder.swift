@@ -38,7 +38,7 @@ struct GroupBuilder {
     probes.build(interfaces: &interfaces)
     findings += probes.findings
     result.probes = probes.result
-    // A VRRP group always drops them.
+    // A VRRP group always releases its VIPs when the probes fail on all nodes, so it does not need the setting.
     result.dropsWhenAllFail = !options.keepsVRRP && probes.effects.contains(.fault)
     var ranking = Ranking(bundle: bundle, hosts: hosts, raised: probes.raised, leastWeight: probes.leastWeight)
     ranking.build(keepsVRRP: options.keepsVRRP)

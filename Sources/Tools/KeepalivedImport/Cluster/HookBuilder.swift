@@ -1,4 +1,4 @@
-// Notify scripts become hooks, with the arguments that they are used to.
+// Converts notify scripts into hooks that get the same arguments as under keepalived.
 
 import Base
 
@@ -100,7 +100,7 @@ struct HookBuilder {
     Notifications.Event.allCases.map { commands($0, on: host, withAny: false) } + [commands(.master, on: host)]
   }
 
-  /// What runs at an event: the program for it, then the one for any.
+  /// The commands for an event: its own script, such as `notify_master`, and then the generic `notify`.
   private func commands(_ event: Notifications.Event, on host: Int, withAny: Bool = true) -> [Command] {
     let user = hosts[host].file?.programUser ?? "root"
     let ranks = priorities.map { "\($0.node)=\($0.value)" }.joined(separator: " ")

@@ -75,7 +75,7 @@ enum HostDifferences {
   private struct Compared {
     let name: String
     let differs: Bool
-    /// What Baton's file makes of it.
+    /// How the imported file resolves the difference.
     let outcome: String
 
     init<Element: Hashable>(_ name: String, _ values: [Element], _ outcome: String) {

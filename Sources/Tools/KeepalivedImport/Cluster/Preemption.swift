@@ -1,4 +1,4 @@
-// In keepalived each host says whether it takes the group from a worse one. In Baton the group says it for all.
+// keepalived sets preemption for each host, but Baton has one setting for the whole group.
 
 import Base
 
@@ -25,7 +25,7 @@ struct Preemption {
   mutating func decide(for group: inout ClusterFile.Group, tied: [String]) {
     let all: [Policy] = policies(group.priorities)
     guard let best = all.first else { return }
-    // The worst host never outranks a master, unless a check lowers that one.
+    // The host with the lowest priority never preempts, unless a check lowers the master's priority.
     let lowest: Int? = group.priorities.map(\.value).min()
     let relevant: [Policy] = all.filter { isWeighted || $0.priority != lowest || $0.priority == best.priority }
     // A weight needs preemption to move anything, and a missed failover is worse than a failback.
@@ -48,7 +48,7 @@ struct Preemption {
     compare(relevant, with: chosen)
   }
 
-  /// The best host first.
+  /// The hosts' preemption policies, highest priority first.
   private func policies(_ priorities: [ClusterFile.Priority]) -> [Policy] {
     zip(bundle.members, priorities).flatMap { (host: Int, priority: ClusterFile.Priority) -> [Policy] in
       bundle.instances(on: host).map { instance in

@@ -13,7 +13,7 @@ struct ProbeBuilder {
   /// The interfaces of tracked addresses, which Baton watches without a probe.
   private let watched: Set<String>
   private let virtualAddresses: [IPAddress]
-  /// In the order of the probes.
+  /// The checks that have become probes, in the order of those probes.
   private var known: [Known] = []
 
   /// Comparing each unknown name with every check would take quadratic time in a generated file.

@@ -1,21 +1,21 @@
-// Priorities. In keepalived a check may raise one while it passes. In Baton it only lowers one while it fails, so what
-// it raises is in the priority from the start.
+// Converts priorities. keepalived may add a weight while a check passes, whereas Baton only subtracts one while a probe
+// fails. Positive weights are therefore added to the base priority.
 
 import Base
 
 struct Ranking {
   let bundle: Bundle
   let hosts: [ImportedHost]
-  /// What checks that pass add on each host.
+  /// The sum of the positive weights on each host.
   let raised: [Int: Int]
-  /// The least that a failing check takes; nil without weights.
+  /// The smallest weight that a failing check subtracts; nil without weights.
   let leastWeight: Int?
   private(set) var result: [ClusterFile.Priority] = []
   /// The hosts that have the priority of another one in keepalived.
   private(set) var tied: [String] = []
   private(set) var findings: [Finding] = []
 
-  /// Above all that checks can add.
+  /// The provisional priority of an address owner, which no sum of weights can reach.
   private static let owner = Int.max
 
   init(bundle: Bundle, hosts: [ImportedHost], raised: [Int: Int], leastWeight: Int?) {
@@ -96,14 +96,14 @@ struct Ranking {
     let others = result.indices.filter { result[$0].value != Self.owner }
     let excess = (others.map { result[$0].value }.max() ?? 0) - (hasOwner ? 253 : 254)
     for index in others { result[index].value -= max(0, excess) }
-    // A guess may have gone below.
+    // A guessed priority may be below 1.
     let lack = 1 - (others.map { result[$0].value }.min() ?? 1)
     for index in result.indices {
       result[index].value = others.contains(index) ? min(254, result[index].value + max(0, lack)) : 254
     }
   }
 
-  /// A check that can lower a priority, and not enough for another host to be preferred.
+  /// Reports weights that are too small to put a host's priority below that of another host.
   private mutating func noteUselessWeights() {
     let values = result.map(\.value).sorted(by: >)
     guard let leastWeight, values.count > 1, values[0] - leastWeight >= values[1] else { return }

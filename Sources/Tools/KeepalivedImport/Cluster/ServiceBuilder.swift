@@ -2,7 +2,7 @@
 
 import Base
 
-/// Puts services into groups that are complete otherwise.
+/// Adds the virtual services to groups that have already been built.
 struct ServiceBuilder {
   let hosts: [ImportedHost]
   private(set) var groups: [ClusterFile.Group]
@@ -13,7 +13,7 @@ struct ServiceBuilder {
   /// The groups that have each address.
   private var homes: [IPAddress: [Int]] = [:]
 
-  /// What no two services may share.
+  /// The group and traffic of a service, which must be unique.
   private struct Key: Hashable {
     let group: Int
     let traffic: [ServiceTraffic]
@@ -144,7 +144,7 @@ struct ServiceBuilder {
 
   // MARK: Which group
 
-  /// The groups that have the addresses, each with one port or mark after the other.
+  /// Assigns a virtual server's traffic to the groups that have its addresses, with one entry for each port or mark.
   private mutating func place(_ traffic: [BalancedTraffic], of server: VirtualServer) -> [(Int, ServiceText.Traffic)] {
     var result: [(Int, ServiceText.Traffic)] = []
     for port in traffic.filter({ $0.mark == nil }).map(\.port).uniqued() {
@@ -188,7 +188,7 @@ struct ServiceBuilder {
     )
   }
 
-  /// A mark says nothing of addresses, but marked packets are for some.
+  /// Guesses the group of a firewall mark, since the file does not say which addresses get that mark.
   private mutating func home(of mark: Int, _ server: VirtualServer, near other: Int?) -> Int? {
     if let other { return other }
     let family = server.members.first?.address.family

@@ -1,9 +1,9 @@
-// The settings of one service, with what all of its servers have in common said once.
+// Builds the settings of one service. Settings that its servers share are written once, for the service.
 
 import Base
 
 struct ServiceText {
-  /// What the service is for.
+  /// The traffic that the service matches.
   enum Traffic {
     case port(Int, of: [IPAddress])
     case mark(Int)
@@ -13,9 +13,9 @@ struct ServiceText {
   let traffic: Traffic
   let group: ClusterFile.Group
   let hosts: [ImportedHost]
-  /// The servers that Baton can have.
+  /// The real servers that Baton supports.
   private(set) var members: [VirtualServer.Member] = []
-  /// All but what the service is for.
+  /// The service's settings, except those that select its traffic.
   private(set) var settings: [Setting] = []
   private(set) var findings: [Finding] = []
 
@@ -58,7 +58,7 @@ struct ServiceText {
   private var port: Int? { if case .port(let port, _) = traffic { port } else { nil } }
   private var transport: ServiceTraffic.Transport { server.transport ?? .udp }
 
-  /// As the kernel tells services apart.
+  /// The keys by which IPVS identifies the service.
   var keys: [ServiceTraffic] {
     switch traffic {
     case .mark(let mark): [.mark(UInt32(mark), members.first?.address.family ?? .v4)]
@@ -78,7 +78,7 @@ struct ServiceText {
     }
   }
 
-  /// What people call it.
+  /// The service's name in the imported file.
   var name: String {
     guard case .port(let port, _) = traffic else { return trafficSettings.map { "mark-\($0.value.text)" }.joined() }
     if let name = Self.names[port], transport == .tcp || port == 53 { return name }
@@ -106,7 +106,7 @@ struct ServiceText {
     forwarding(to: member) == .nat && !member.address.isLoopback ? member.port ?? port : port
   }
 
-  /// What a hook is told.
+  /// The server's name as hooks receive it.
   func name(of member: VirtualServer.Member) -> String {
     port(of: member).map { "\(Endpoint(address: member.address, port: UInt16($0)))" } ?? "\(member.address)"
   }
@@ -150,11 +150,11 @@ struct ServiceText {
     let common = probes.max { counts[$0, default: 0] < counts[$1, default: 0] }
     let values = zip(members, probes).map { value(of: $0, $1 == common ? nil : $1) }
     add("servers", .list(values))
-    // Without a word about it, Baton asks the servers of a TCP port for a connection.
+    // Baton probes the servers of a TCP port by default, so `off` must be written there.
     if common != .text("off") || port != nil && transport == .tcp { add("probe", common) }
   }
 
-  /// In short if there is nothing else to say.
+  /// A server's entry in the file: one string if it has only an address, port and weight, and otherwise a mapping.
   private func value(of member: VirtualServer.Member, _ probe: Value?) -> Value {
     let weight = member.weight ?? server.weight
     let own = port(of: member).flatMap { $0 == port ? nil : $0 }
@@ -181,7 +181,8 @@ struct ServiceText {
 
   // MARK: When servers fail
 
-  /// keepalived's hysteresis goes both ways, and Baton's is above the quorum. It lowers what could never be reached.
+  /// keepalived's hysteresis applies below and above the quorum, and Baton's only above, so both values are converted.
+  /// They are also capped at what the servers' total weight can reach.
   private mutating func addQuorum() {
     let total = members.reduce(0) { $0 + ($1.weight ?? server.weight) }
     let quorum = min(server.quorum, total)

@@ -1,13 +1,13 @@
-// Which instances of the hosts' files are one and the same, and which of them move together.
+// Matches the instances in the hosts' files to virtual routers, and bundles the routers that fail over together.
 
 import Base
 
 /// The instances that share an address: at most one for each host.
 struct VirtualRouter {
-  /// By the number of the host.
+  /// The instances, by host index.
   var members: [Int: Instance] = [:]
 
-  /// The first host's.
+  /// The instance of the first host.
   var first: Instance? { members.min { $0.key < $1.key }?.value }
   var name: String { first?.name ?? "" }
   var addresses: Set<IPAddress> { Set(members.values.flatMap(\.addresses).map(\.address)) }
@@ -22,7 +22,7 @@ struct VirtualRouter {
 
   static func all(on hosts: [ImportedHost]) -> [VirtualRouter] {
     var routers: [VirtualRouter] = []
-    // Only these can be alike, and looking at all others would take quadratic time.
+    // These indexes find the candidates for a match, since comparing all pairs would take quadratic time.
     var byAddress: [IPAddress: [Int]] = [:]
     var byName: [String: [Int]] = [:]
     for (number, host) in hosts.enumerated() {
@@ -45,20 +45,20 @@ struct VirtualRouter {
 /// What becomes one group: a router, or several that move together.
 struct Bundle {
   var routers: [VirtualRouter]
-  /// The sync groups that say so, by the number of the host.
+  /// The sync groups that tie the routers together, by host index.
   var syncGroups: [Int: SyncGroup] = [:]
 
   /// Of a sync group, or of the first router.
   var name: String { syncGroups.min { $0.key < $1.key }?.value.name ?? routers.first?.name ?? "" }
   var instances: [Instance] { routers.flatMap { $0.members.sorted { $0.key < $1.key }.map(\.value) } }
 
-  /// The numbers of the hosts that have any of them, the first one first.
+  /// The indexes of the hosts that have any of the routers, in ascending order.
   var members: [Int] { Set(routers.flatMap(\.members.keys)).sorted() }
 
   /// A host's instances.
   func instances(on host: Int) -> [Instance] { routers.compactMap { $0.members[host] } }
 
-  /// Where no weight moves the group in keepalived, the circumstance that makes it so.
+  /// Why weights never cause a failover of this group under keepalived; nil if they can.
   var whyWeightsAreIgnored: String? {
     if instances.contains(where: \.isOwner) { return "beside priority 255" }
     // A lower priority moves nothing unless another host takes the addresses away, and `nopreempt` forbids it that.
@@ -70,7 +70,7 @@ struct Bundle {
   /// - Parameter isApart: Whether each router stays by itself, as VRRP moves it. Only a sync group of one counts then.
   static func all(on hosts: [ImportedHost], isApart: Bool) -> [Bundle] {
     let routers: [VirtualRouter] = VirtualRouter.all(on: hosts)
-    // Nil for one that has joined another, whose number `homes` has.
+    // A bundle becomes nil when it is merged into another one, whose index is then in `homes`.
     var bundles: [Bundle?] = routers.map { Bundle(routers: [$0]) }
     var homes: [Int] = Array(routers.indices)
     for (number, host) in hosts.enumerated() {
@@ -136,6 +136,6 @@ private struct Behaviour: Hashable {
 }
 
 extension Notifications {
-  /// What runs at each event, wherever it stands.
+  /// The command for each event, without its position in the file.
   var commands: [Event: [String]] { programs.mapValues(\.command) }
 }

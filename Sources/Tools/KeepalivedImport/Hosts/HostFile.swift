@@ -13,26 +13,26 @@ struct HostFile {
   var isStrictAboutPrograms = false
   var defaultInterface: String?
   var isRealtime = false
-  /// What holds for the advertisements of an instance that does not say it.
+  /// The global defaults for advertisements, which an instance may override.
   var packets = PacketWords()
   var startupDelay: Duration?
   var carrierDelay: Duration?
   var announcement = Announcement()
   var checks: [Check] = []
-  /// The same, for a quick look-up.
+  /// The checks, indexed by name.
   var checksByName: [String: [Check]] = [:]
   var instances: [Instance] = []
   var syncGroups: [SyncGroup] = []
   var virtualServers: [VirtualServer] = []
   /// `virtual_server_group`, by name.
   var serverGroups: [String: [BalancedTraffic]] = [:]
-  /// Where balancers tell each other of connections.
+  /// The interface of the IPVS connection synchronisation.
   var syncInterface: String?
   var mail = MailAlerts()
   var findings: [Finding] = []
 }
 
-/// How often neighbours are told of an address.
+/// The timing of gratuitous ARP.
 struct Announcement: Hashable {
   var count: Int?
   var refresh: Duration?

@@ -17,9 +17,9 @@ struct ImportedHost {
   var name: String
   /// One for each path, in the same order on all hosts.
   var addresses: [IPAddress]
-  /// What the host itself has, if a router translates it.
+  /// The host's local address, if it is behind NAT.
   var bind: IPAddress?
-  /// Nil when there is only what the other hosts' files say of it.
+  /// Nil if the host is known only from other hosts' files or from `--node`.
   var file: HostFile?
 }
 
@@ -72,7 +72,7 @@ struct HostList {
     return rest
   }
 
-  /// What a file says of its own host, or what only the others can mean by it.
+  /// The addresses that a file states for its own host, or else those that the other files' peer lists imply.
   private func ownAddresses(_ index: Int) -> [IPAddress] {
     let file = files[index]
     guard file.ownAddresses.isEmpty else { return file.ownAddresses }
@@ -88,7 +88,7 @@ struct HostList {
     for index in hosts.indices { hosts[index].addresses = Array(hosts[index].addresses.prefix(1)) }
   }
 
-  /// Of two hosts, each may know the other by an address that a router translates.
+  /// Detects NAT in a pair, where a host's peer knows it by another address than its own file does.
   private mutating func translateAddresses() {
     guard hosts.count == 2 else { return }
     for (index, other) in [(0, 1), (1, 0)] {
@@ -110,7 +110,7 @@ struct HostList {
       file.instances.flatMap { instance in instance.peers.map { ($0, instance.place) } }
     }
     var unknown = Dictionary(peers.filter { !known.contains($0.0) }, uniquingKeysWith: { first, _ in first })
-    // A host whose address is translated is known to the other by that one.
+    // Behind NAT, each host of a pair knows the other by an address that is not in the other's file.
     if files.count == 2, unknown.count <= 2, files.allSatisfy({ $0.peers.count == 1 && !$0.ownAddresses.isEmpty }) {
       unknown = [:]
     }
@@ -129,7 +129,7 @@ struct HostList {
     let unnamed = hosts.indices.filter { hosts[$0].name.isEmpty }
     guard !unnamed.isEmpty else { return }
     let taken = Set(hosts.map(\.name))
-    // The folder of a single file is called after anything.
+    // With a single file, neither its name nor its folder is a hint of the host name.
     for (rank, source) in HostNames.sources.enumerated() where files.count > 1 || rank < HostNames.firstGuess {
       let names = unnamed.compactMap { hosts[$0].file.flatMap(source) }
       guard names.count == unnamed.count, Set(names).count == names.count, taken.isDisjoint(with: names) else {
@@ -178,7 +178,7 @@ struct HostList {
 }
 
 extension HostFile {
-  /// What the file says of its own host, each once.
+  /// The distinct addresses that the file states for its own host.
   var ownAddresses: [IPAddress] { instances.compactMap(\.ownAddress).uniqued() }
 
   /// The other hosts. Some people list their own one as well.

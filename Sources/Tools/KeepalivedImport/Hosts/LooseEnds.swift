@@ -2,7 +2,7 @@
 
 import Base
 
-/// What is to be said about them.
+/// The findings about undefined names and duplicates in one file.
 struct LooseEnds {
   private(set) var findings: [Finding] = []
 

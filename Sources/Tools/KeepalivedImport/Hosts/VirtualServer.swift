@@ -8,7 +8,7 @@ struct VirtualServer {
   /// The words that follow `virtual_server`.
   let subject: String
   var traffic: [BalancedTraffic] = []
-  /// The `virtual_server_group` that says it; nil for none.
+  /// The `virtual_server_group` that defines its traffic; nil for none.
   var group: String?
   var scheduler: VirtualService.Scheduler?
   var forwarding = RealServer.Forwarding.nat
@@ -23,7 +23,7 @@ struct VirtualServer {
   var virtualHost: String?
   /// `inhibit_on_failure`
   var keepsConnections = false
-  /// That of servers that have none of their own.
+  /// The default weight of its real servers.
   var weight = 1
   var members: [Member] = []
 
@@ -31,7 +31,7 @@ struct VirtualServer {
   struct Member {
     let place: FileLine
     let address: IPAddress
-    /// Nil for that of the virtual server.
+    /// Nil to use the port of the virtual server.
     var port: Int?
     var weight: Int?
     var forwarding: RealServer.Forwarding?
@@ -48,11 +48,11 @@ struct VirtualServer {
   }
 }
 
-/// What a virtual server is for: a line of `virtual_server_group`, or what follows `virtual_server`.
+/// The traffic that a virtual server matches: a line of `virtual_server_group`, or the words after `virtual_server`.
 struct BalancedTraffic {
   enum Kind {
     case addresses(ClosedRange<IPAddress>)
-    /// What a packet filter has marked.
+    /// Packets with this firewall mark.
     case mark(Int)
   }
 

@@ -13,7 +13,7 @@ package struct ImportReport {
     (self.findings, self.isVerbose) = (findings, isVerbose)
   }
 
-  /// One thing to say, with all that it is about.
+  /// One message, with all keywords and lines to which it applies.
   private struct Entry {
     var words: [String] = []
     var places: [FileLine] = []
@@ -83,7 +83,7 @@ package struct ImportReport {
     return wrapped(place + text) + (entry.advice.map { wrapped("→ " + $0, by: 4) } ?? [])
   }
 
-  /// Lines that a terminal of the usual width shows whole.
+  /// Wraps a text to the usual width of a terminal.
   private static func wrapped(_ text: String, by indentation: Int = 2) -> [String] {
     var lines: [String] = []
     var line = String(repeating: " ", count: indentation)

@@ -56,7 +56,7 @@ struct LineReader {
     _ = variables.continueDefinition(with: "")
   }
 
-  /// A line of a file, after what is wrong with its characters has been said.
+  /// Reports the invalid and look-alike characters in a line, and returns its text.
   ///
   /// - Parameter named: The look-alikes that were reported for this file. A pasted text has them in every line.
   private mutating func plain(_ line: Comment.Rest, _ place: FileLine, _ named: inout Set<Unicode.Scalar>) -> String {
@@ -87,7 +87,7 @@ struct LineReader {
     findings.append(Finding(.mistake, at: place, text, advice: advice))
   }
 
-  /// Takes one line without its comment, and all that it stands for.
+  /// Processes one line without its comment, including the lines that it expands to.
   private mutating func take(_ text: String, _ place: FileLine, from file: SourceFile) {
     guard !hasStopped, !text.isEmpty, fits(text, place) else { return }
     guard depth < limits.depth else {
@@ -157,7 +157,7 @@ struct LineReader {
 
   // MARK: Variables, sequences and other files
 
-  /// The lines in place of one that has variables; nil when it has none that is known.
+  /// Expands the variables in a line, which may yield several lines; nil if it has no known variable.
   private mutating func expand(_ text: String, _ place: FileLine) -> [String]? {
     guard let expansion = variables.expand(text, limit: limits.bytes - bytes) else { return nil }
     for name in expansion.unknown.uniqued() {

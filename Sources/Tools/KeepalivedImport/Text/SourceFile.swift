@@ -1,4 +1,4 @@
-// Where the words come from: files, and the lines in them.
+// The files that the import reads, and their lines.
 
 import Base
 
@@ -49,7 +49,7 @@ package struct SourceFile: Hashable, Sendable {
   var directory: String { path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "" }
 }
 
-/// Where something stands, for a message: `lb1/keepalived.conf:12`.
+/// The position of a line, as messages show it: `lb1/keepalived.conf:12`.
 package struct FileLine: Hashable, Sendable, CustomStringConvertible {
   package let file: String
   /// Counted from 1.

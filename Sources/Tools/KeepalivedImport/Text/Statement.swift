@@ -65,7 +65,7 @@ struct StatementParser {
     open.append([])
   }
 
-  /// - Parameter missing: What it means that the `}` is not there; nil when it is.
+  /// - Parameter missing: The kind of finding to report for a missing `}`; nil if the brace is present.
   private mutating func close(missing: Finding.Kind? = nil) {
     let block = open.removeLast()
     let last = open[open.count - 1].count - 1

@@ -48,7 +48,7 @@ struct Variables {
     var rest: Substring = text[...]
     var size: Int = 0
     var hasChanged: Bool = false
-    // keepalived leaves what it does not know, and a shell knows more.
+    // keepalived leaves unknown variables as they are, and in a shell command they may be the shell's own.
     let isForShell: Bool = text.contains("sh -c")
     while size <= limit, let dollar = rest.firstIndex(of: "$") {
       result += rest[..<dollar]

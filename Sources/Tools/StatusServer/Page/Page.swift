@@ -5,7 +5,7 @@ import Base
 import Control
 
 struct Page: Sendable {
-  /// A part with a place of its own.
+  /// A section of the page that can be replaced by itself.
   struct Part: Sendable {
     /// The `id` of its element.
     let name: String
@@ -47,7 +47,7 @@ struct Page: Sendable {
     ]
   }
 
-  /// That the page shows what was, and since when.
+  /// Why the displayed data is out of date, and how old it is.
   struct Staleness {
     let problem: ControlError
     let age: Duration

@@ -3,7 +3,7 @@
 import Base
 import Settings
 
-/// The way from the files to a cluster that serves.
+/// The instructions for migrating from keepalived with the imported files.
 struct MoveSteps {
   private let nodes: [String]
   private let files: FirstFiles

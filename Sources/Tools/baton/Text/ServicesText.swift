@@ -1,4 +1,4 @@
-// How virtual services read: a line for each, and under it one for each of its servers.
+// Renders virtual services as a table, with a line for each service and for each of its servers.
 
 import Base
 import Control
