@@ -1,5 +1,6 @@
 // Advice about owners and modes does no harm when it is followed to the letter.
 
+import Base
 import ConfigFile
 import Glibc
 import System

@@ -1,6 +1,7 @@
 // Advice about owners and modes. Operators paste it into a root shell, so it changes only what is Baton's own. A home
 // directory, /tmp or a team's folder stays as it is, and the file moves instead.
 
+import Base
 import Glibc
 import System
 

@@ -34,13 +34,6 @@ enum Program {
 
   static func shell(_ line: String) -> [String] { [needsBash(line) ? "/bin/bash" : "/bin/sh", "-c", line] }
 
-  /// Words as a shell reads them back.
-  static func quotedForShell(_ words: [String]) -> String {
-    words.map { word in
-      let isPlain =
-        !word.isEmpty && word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-=:,+@%".contains($0)) }
-      return isPlain
-        ? word : "'" + word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
-    }.joined(separator: " ")
-  }
+  /// A command line that a shell splits into exactly these words.
+  static func quotedForShell(_ words: [String]) -> String { words.map { shellWord($0) }.joined(separator: " ") }
 }

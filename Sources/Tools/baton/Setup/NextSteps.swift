@@ -35,9 +35,6 @@ struct NextSteps {
 
   /// The file as a word of the shell, unless it is the default.
   private var argument: String {
-    let path: String = files.configuration
-    guard path != FirstFiles.usualPath else { return "" }
-    let isPlain: Bool = path.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-".contains($0)) }
-    return isPlain ? " \(path)" : " '" + path.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
+    files.configuration == FirstFiles.usualPath ? "" : " " + shellWord(files.configuration)
   }
 }

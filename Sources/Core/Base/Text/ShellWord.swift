@@ -1,4 +1,4 @@
-// Quotes users' text for the commands that messages advise.
+// Quotes users' text for shell commands.
 
 /// A word that a POSIX shell reads as exactly this text.
 package func shellWord(_ text: String) -> String {
@@ -7,5 +7,5 @@ package func shellWord(_ text: String) -> String {
   return "'" + text.unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
 }
 
-/// The same for a path, which no command may take for an option.
+/// Quotes a path, and prefixes `./` if a command could mistake it for an option.
 package func shellWord(path: String) -> String { shellWord(path.hasPrefix("-") ? "./" + path : path) }
