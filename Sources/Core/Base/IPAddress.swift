@@ -82,6 +82,11 @@ package struct IPAddress: Hashable, Sendable {
 
   /// Whether this is 0.0.0.0 or `::`.
   package var isUnspecified: Bool { number == 0 }
+
+  /// Whether a socket bound to this address receives traffic for `destination`, leaving dual-stack sockets aside.
+  package func covers(_ destination: IPAddress) -> Bool {
+    self == destination || isUnspecified && family == destination.family
+  }
 }
 
 extension IPAddress: Comparable {

@@ -32,8 +32,8 @@ package struct Listener: Hashable, Sendable {
   /// Whether clients of this address reach it; of any that other hosts can reach, where that is nil.
   package func serves(_ wanted: IPAddress?) -> Bool {
     guard let wanted = wanted?.unmapped else { return !address.isLoopback }
-    if address == wanted { return true }
-    return address.isUnspecified && (address.family == wanted.family || address.family == .v6 && !isV6Only)
+    let isDualStack: Bool = address.isUnspecified && address.family == .v6 && !isV6Only
+    return isDualStack || address.covers(wanted)
   }
 
   /// All on one port, or on any where that is nil, in the network namespace of the calling thread.

@@ -8,10 +8,7 @@ struct ListeningSocket: Hashable, Sendable {
   /// The names of the processes that have it open. A socket of the kernel has none.
   let programs: [String]
 
-  func serves(_ vip: IPAddress) -> Bool {
-    guard let address else { return true }
-    return address == vip || address.isUnspecified && address.family == vip.family
-  }
+  func serves(_ vip: IPAddress) -> Bool { address?.covers(vip) ?? true }
 }
 
 extension ListeningSocket {

@@ -21,9 +21,7 @@ struct LocalService: Hashable, Sendable {
 
   var name: String { program ?? "service" }
 
-  func serves(_ address: IPAddress) -> Bool {
-    addresses.contains { $0 == address || $0.isUnspecified && $0.family == address.family }
-  }
+  func serves(_ address: IPAddress) -> Bool { addresses.contains { $0.covers(address) } }
 
   /// The address at which each host reaches its own instance; nil if it listens on no loopback address.
   var loopback: IPAddress? {
