@@ -56,7 +56,7 @@ package struct VirtualRoute: Hashable, Codable, Sendable {
   }
 
   /// The route's key in the kernel, which allows one route per key.
-  package struct Place: Hashable, Sendable {
+  package struct Key: Hashable, Sendable {
     package let destination: IPNetwork
     package let table: UInt32
     package let metric: UInt32
@@ -66,10 +66,10 @@ package struct VirtualRoute: Hashable, Codable, Sendable {
     }
   }
 
-  package var place: Place {
+  package var place: Key {
     // Without a metric an IPv6 route gets that of users (IP6_RT_PRIO_USER of linux/ipv6_route.h).
     let usual: UInt32 = family == .v4 ? 0 : 1024
-    return Place(destination: destination, table: table, metric: metric.flatMap { $0 == 0 ? nil : $0 } ?? usual)
+    return Key(destination: destination, table: table, metric: metric.flatMap { $0 == 0 ? nil : $0 } ?? usual)
   }
 
   /// The sizes of packets that a route may name: from the least that IPv4 allows (RFC 791) to the greatest.

@@ -8,7 +8,7 @@ struct RoutingCheck {
   let diagnostics: DiagnosticCollector
 
   func check() {
-    var places: [VirtualRoute.Place: (group: String, route: VirtualRoute)] = [:]
+    var places: [VirtualRoute.Key: (group: String, route: VirtualRoute)] = [:]
     var owners: [IPAddress: [String]] = [:]
     for group in draft.groups {
       for virtual in group.virtualAddresses { owners[virtual.value.address, default: []].append(group.name.value) }

@@ -149,7 +149,7 @@ struct HostRouting: Sendable {
     var taken: [Int] = routes.indices.filter { outcomes[$0]?.code == EEXIST && !installed.contains(.route(routes[$0])) }
     if !taken.isEmpty {
       let added: [VirtualRoute] = routes.indices.filter { outcomes[$0] == nil }.map { routes[$0] }
-      let own = Set<VirtualRoute.Place>((installed.compactMap(\.asRoute) + added).map(\.place))
+      let own = Set<VirtualRoute.Key>((installed.compactMap(\.asRoute) + added).map(\.place))
       taken.removeAll { own.contains(routes[$0].place) }
       let left: [Errno?] = Self.delete(taken.map { routes[$0] }, over: &socket)
       let free: [Int] = zip(taken, left).filter { $0.1 == nil }.map(\.0)
@@ -170,7 +170,7 @@ struct HostRouting: Sendable {
     let query = InterfaceQuery(socket: socket.descriptor)
     for (family, numbers) in Dictionary(grouping: believed, by: { routes[$0].family }) {
       guard let listed = try? InstalledRoute.tagged(family, over: &socket) else { continue }
-      let places: [VirtualRoute.Place: [InstalledRoute]] = Dictionary(grouping: listed, by: \.place)
+      let places: [VirtualRoute.Key: [InstalledRoute]] = Dictionary(grouping: listed, by: \.place)
       for number in numbers {
         let route: VirtualRoute = routes[number]
         guard let found = places[route.place] else {

@@ -9,7 +9,7 @@ import System
 
 /// A route with Baton's tag.
 struct InstalledRoute: Sendable {
-  let place: VirtualRoute.Place
+  let place: VirtualRoute.Key
   private let gateway: IPAddress?
   private let device: UInt32?
   private let source: IPAddress?
@@ -27,7 +27,7 @@ struct InstalledRoute: Sendable {
     else { return nil }
     let any: IPAddress = family == .v4 ? IPAddress(v4: 0) : IPAddress(v6: 0)
     let destination: IPAddress = attributes.value(RTA_DST).flatMap { IPAddress(bytes: $0) } ?? any
-    place = VirtualRoute.Place(
+    place = VirtualRoute.Key(
       destination: IPNetwork(of: destination, prefixLength: Int(length)),
       table: table,
       metric: attributes.value(RTA_PRIORITY)?.read(UInt32.self, at: 0) ?? 0
