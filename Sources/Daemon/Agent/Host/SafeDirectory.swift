@@ -1,4 +1,4 @@
-// Small dealings with the operating system that the daemon's start needs.
+// Creates the daemon's directories at its start.
 
 import ConfigFile
 import Glibc
@@ -7,7 +7,7 @@ import System
 enum SafeDirectory {
   /// Creates a directory (0755) if needed. Refuses one that other users could write to, to protect batond's files.
   ///
-  /// - Returns: What is to be warned of.
+  /// - Returns: Warnings about write access for a group.
   static func make(_ path: String) throws(SystemError) -> [String] {
     try Directories.make(path, mode: 0o755)
     let weaknesses = try PathWalk(to: path).weaknesses(trusting: [0, geteuid()])

@@ -20,7 +20,7 @@ package struct Listener: Hashable, Sendable {
   package let isV6Only: Bool
   /// Its port; 0 for one that was not listed.
   package private(set) var port: UInt16 = 0
-  /// By which its process is found: the socket's number there.
+  /// The socket's inode number, by which its process is found in /proc.
   package private(set) var socket: UInt32 = 0
 
   /// An IPv6 socket that is bound to an IPv4 address (`::ffff:127.0.0.1`), as Java makes them, is one for IPv4.
@@ -29,14 +29,14 @@ package struct Listener: Hashable, Sendable {
     self.isV6Only = isV6Only
   }
 
-  /// Whether clients of this address reach it; of any that other hosts can reach, where that is nil.
+  /// Whether the socket receives traffic for this address. With nil, whether other hosts can reach it at all.
   package func serves(_ wanted: IPAddress?) -> Bool {
     guard let wanted = wanted?.unmapped else { return !address.isLoopback }
     let isDualStack: Bool = address.isUnspecified && address.family == .v6 && !isV6Only
     return isDualStack || address.covers(wanted)
   }
 
-  /// All on one port, or on any where that is nil, in the network namespace of the calling thread.
+  /// Lists the listeners on a port, or on all ports for nil, in the calling thread's network namespace.
   package static func all(on port: UInt16?, _ transport: Transport) throws(SystemError) -> [Listener] {
     do throws(Errno) {
       var socket = try NetlinkSocket(family: NETLINK_SOCK_DIAG)
@@ -47,7 +47,7 @@ package struct Listener: Hashable, Sendable {
         request.sdiag_protocol = UInt8(transport == .tcp ? IPPROTO_TCP : IPPROTO_UDP)
         // Bits of the states of TCP, which UDP borrows: listening, and closed.
         request.idiag_states = 1 << (transport == .tcp ? listening : closed)
-        // The kernel leaves the others out.
+        // The kernel filters by this port, unless it is 0.
         request.id.idiag_sport = (port ?? 0).bigEndian
         listeners += try socket.dump(Int(SOCK_DIAG_BY_FAMILY), request) { Listener($0, port: port) }
       }
