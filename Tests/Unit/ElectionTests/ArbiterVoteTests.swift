@@ -18,7 +18,7 @@ import Testing
   )
   let now = Instant(nanoseconds: 1_000_000_000)
   var group = Group(settings: settings, nodes: 2, peers: ["beta"], term: 0, at: now)
-  group.askArbiter(in: 1)
+  group.voting.askArbiter(1, in: 1)
   let claim = group.voting.arbiterVote?.claim ?? 0
   group.hear(.granted(group: "web", claim: claim, lease: 7, term: 1))
   #expect(group.support(of: 0).arbitratedUntil(ArbiterLease(id: 7, ends: now)) == now)

@@ -33,7 +33,10 @@ struct InvariantTests {
 
   @Test func `a master that asks for permits is a defect`() {
     var outbox = Outbox()
-    let found = defects { _ = $0.groups[0].promotion.permits.askPeers(since: now, &outbox) }
+    let found = defects { node in
+      let context = node.context(at: now)
+      node.groups[0].withPass(context, &outbox) { _ = $0.promotion.permits.askPeers(since: now, &$1) }
+    }
     #expect(found == ["web: a master asks for permits"])
   }
 

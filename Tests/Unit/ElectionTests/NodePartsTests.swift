@@ -94,7 +94,10 @@ struct LocalAddressStateTests {
     var reach = LocalAddressState(at: start)
     reach.set(false, through: [], at: start, grace: .milliseconds(100))
     reach.set(false, through: ["eth0"], at: start + .milliseconds(5), grace: .milliseconds(100))
-    #expect(!reach.settle(at: start + .milliseconds(99)) && reach.settle(at: start + .milliseconds(100)))
+    #expect(
+      reach.expireGrace(at: start + .milliseconds(99)) == .settled
+        && reach.expireGrace(at: start + .milliseconds(100)) == .changed
+    )
     #expect(reach.isCutOff && reach.since == nil)
     reach.set(true, through: ["eth0"], at: start + .seconds(1), grace: .milliseconds(100))
     #expect(!reach.isCutOff && reach.since == start + .seconds(1))
@@ -104,6 +107,6 @@ struct LocalAddressStateTests {
   func carrier() {
     var reach = LocalAddressState(at: start)
     reach.set(false, through: ["eth0"], at: start, grace: .milliseconds(100))
-    #expect(!reach.settle(at: start + .seconds(1)) && !reach.isCutOff)
+    #expect(reach.expireGrace(at: start + .seconds(1)) == .settled && !reach.isCutOff)
   }
 }

@@ -45,21 +45,21 @@ private func primary(_ tenure: UInt32, _ history: RoleEvidence.History? = nil, a
   @Test(arguments: [(100, false), (160, true)] as [(UInt64, Bool)])
   func `a primary that restarts as a replica has not been demoted`(instance: UInt64, isByRestart: Bool) {
     var memory = RoleMemory()
-    _ = memory.observe(RoleEvidence(role: .primary, instance: 100), fresh: 1)
+    _ = memory.note(RoleEvidence(role: .primary, instance: 100), fresh: 1)
     var replica = RoleEvidence(role: .replica, instance: instance, isReplicating: true)
     replica.keepsOwnWrites = true
-    for _ in 0..<2 { _ = memory.observe(replica, fresh: 2) }
+    for _ in 0..<2 { _ = memory.note(replica, fresh: 2) }
     #expect(memory.isRoleByRestart == isByRestart)
   }
 
   @Test func `only the same running server is promoted`() {
     var memory = RoleMemory()
-    _ = memory.observe(RoleEvidence(role: .replica, instance: 100), fresh: 1)
+    _ = memory.note(RoleEvidence(role: .replica, instance: 100), fresh: 1)
     memory.hear(primary(7), from: "a")
     var restarted = memory
-    let isRestartPromotion = restarted.observe(RoleEvidence(role: .primary, instance: 160), fresh: 2)
+    let isRestartPromotion = restarted.note(RoleEvidence(role: .primary, instance: 160), fresh: 2)
     #expect(!isRestartPromotion && restarted.tenure == 2 && restarted.superseded.isEmpty)
-    let isPromotion = memory.observe(RoleEvidence(role: .primary, instance: 101), fresh: 3)
+    let isPromotion = memory.note(RoleEvidence(role: .primary, instance: 101), fresh: 3)
     #expect(isPromotion && memory.superseded == ["a": 7])
   }
 }
