@@ -1,5 +1,5 @@
-// Everything that a node wants done. The daemon carries these out in order, and so does the simulator (see
-// `Execution`); effects that can fail report back as inputs.
+// The actions that the state machine asks for. The daemon and the simulator carry them out in order (see
+// `EffectRunner`). An effect that can fail reports its result as an `Input`.
 
 import Base
 import Etcd
@@ -8,73 +8,75 @@ import Settings
 import VRRP
 
 package enum Effect: Hashable, Sendable {
-  /// Send this to a peer (its position in `ClusterSettings.nodes`) over the path that it names.
+  /// Send the heartbeat over the path that it names. `to` is the peer's index in `ClusterSettings.nodes`.
   case send(Heartbeat, to: Int)
-  /// Advertise by VRRP that this host is master of a group, or stops.
+  /// Send a VRRP advertisement, which says that this host is the group's master or is resigning.
   case advertise(group: WireID, Advertisement)
-  /// What follows was decided under a lease that ends then. From then on nothing of it is sent, renewed or opened, and
-  /// the lease is lost.
+  /// The effects that follow were decided under a lease that ends at `until`. If they run later than that, the lease
+  /// counts as lost, and nothing more is sent, renewed or opened.
   case limit(until: Instant)
-  /// The kernel may add, refresh and announce addresses until then; not at all when that is nil.
+  /// Allow VIPs to be added, refreshed and announced until the given time. Nil forbids all three.
   case allowAddresses(until: Instant?)
-  /// Tell the guardian that the agent lives, with all obituaries: it counts as hung if it does not say so again until
-  /// then.
+  /// Tell the guardian that the agent is alive, and pass it the death notices. The guardian treats the agent as hung
+  /// unless another beat arrives before `until`.
   case beat(until: Instant, isHolding: Bool)
-  /// Begin a lease that ends then; from now on only renewals keep it alive. A node lease begins with nothing open, a
-  /// quorum lease with what is open already. A failure of this or any of the next two is answered by `Input.leaseLost`
-  /// at once, before any other input.
+  /// Begin a lease that expires at `until` unless it is renewed. A node lease begins with the gate closed for all VIPs,
+  /// while a quorum lease keeps open VIPs open. If this effect, `renewLease` or `openGate` fails, the next input is
+  /// `Input.leaseLost`.
   case beginLease(LeaseKind, until: Instant)
-  /// Let a lease live until then, if it still does.
+  /// Extend a lease to `until`, unless it has already expired.
   case renewLease(LeaseKind, until: Instant)
   /// Open the gate for these addresses, up to the end of the lease.
   case openGate([VirtualAddress], until: Instant)
-  /// Have the gate's rules renew leases of this length from now on. Fails like `openGate`.
+  /// Change the lease length in the gate's nftables rules. A failure is reported by `Input.leaseLost`.
   case retimeGate(Timing)
-  /// Open the gate for these addresses only for TCP and its ICMP errors, up to the end of the lease. Fails like
-  /// `openGate`.
+  /// Open the gate for these VIPs only for TCP and its ICMP errors, until the lease ends. A failure is reported by
+  /// `Input.leaseLost`.
   case drainGate([VirtualAddress], until: Instant)
-  /// Close the gate for these addresses. Without effect where it is closed; failing it only leaves work to the kernel.
+  /// Close the gate for these VIPs, if it is open. A failure is harmless, since the kernel closes the gate on a
+  /// timeout.
   case closeGate([VirtualAddress])
-  /// Let the kernel keep these addresses for another lifetime.
+  /// Renew the lifetime of these VIPs, so that the kernel does not expire them.
   case refreshAddresses([VirtualAddress])
-  /// Keep this for the guardian, in place of the one before for the same peer and path: to be sent should the agent
-  /// die.
+  /// Store a death notice, which the guardian sends if the agent dies. It replaces the previous notice for the same
+  /// peer and path.
   case obituary(Heartbeat, to: Int)
   /// Put these addresses onto this host; answered by `Input.addressesChanged` with the same operation.
   case addAddresses(group: WireID, operation: UInt64, [VirtualAddress])
   /// Take these addresses off this host; answered by `Input.addressesChanged` with the same operation.
   case removeAddresses(group: WireID, operation: UInt64, [VirtualAddress])
-  /// Keep these addresses for the connections that are open, and give up all else that a master has; answered by
-  /// `Input.addressesChanged` with the same operation. `removeAddresses` or `addAddresses` ends that.
+  /// Keep these VIPs for the open connections, but give up everything else that a master has. The result arrives as
+  /// `Input.addressesChanged` with the same operation. A later `removeAddresses` or `addAddresses` ends the drain.
   case drainAddresses(group: WireID, operation: UInt64, [VirtualAddress])
   /// Count this host's connections to these addresses; answered by `Input.connectionsCounted` with the same operation.
   case countConnections(group: WireID, operation: UInt64, [VirtualAddress])
   /// Count the frames that these interfaces have received; answered by `Input.framesCounted`.
   case countFrames(interfaces: Set<String>)
-  /// Forward like this, in place of what was asked for before; answered by `Input.forwardingChanged` with the same
+  /// Replace the group's rules for forwarding to draining nodes; answered by `Input.forwardingChanged` with the same
   /// operation.
   case forward(group: WireID, operation: UInt64, Forwarding)
-  /// Forward nothing of this group any more, whatever is still under way.
+  /// Stop forwarding the group's packets to draining nodes, even if a `forward` effect has not finished yet.
   case stopForwarding(group: WireID)
-  /// Send neither resets nor tickles to clients whose connections to these addresses live on another host, for this
-  /// long at most; nil ends that. It is in force before a later `addAddresses` is.
+  /// Send neither TCP resets nor tickles to clients whose connections to these VIPs live on another host, for at most
+  /// the given time. Nil ends the hold. The hold takes effect before any later `addAddresses`.
   case holdClients([VirtualAddress], for: Duration?)
-  /// Refuse new TCP connections to these addresses, which are not here, for this long at most; nil ends that.
+  /// Refuse new TCP connections to these VIPs, which this host does not hold, for at most the given time. Nil stops
+  /// refusing them.
   case refuseClients([VirtualAddress], for: Duration?)
   /// Whether to keep this host's sockets of a group although another node serves it.
   case keepSockets(group: String, Bool)
-  /// Have the arbiter give this node its vote for these groups, and give back what it has for any other; answered by
+  /// Request the arbiter's (etcd's) vote for these groups, and return its votes for all other groups; answered by
   /// `Input.arbiter`.
   case claimVotes([LockRequest])
-  /// Tell the neighbours, once: gratuitous ARP and unsolicited neighbour advertisements. The first round of a burst is
-  /// urgent.
+  /// Send one round of gratuitous ARP and unsolicited neighbour advertisements. The first round of a burst is urgent.
   case announce(group: WireID, [VirtualAddress], isFirst: Bool)
-  /// Announce these addresses by BGP, each in place of its former route. A higher term is preferred; without one, all
-  /// nodes are equal. The first route of an address in a term is never prepended.
+  /// Announce these VIPs by BGP, replacing their previous routes. Routers are made to prefer a higher term; with a nil
+  /// term, all nodes' routes are equal. The AS path of a VIP's first route in a term is never prepended.
   case announceRoutes(group: WireID, [VirtualAddress], term: UInt64?, isPrepended: Bool)
   /// Withdraw the BGP routes of these addresses. Without effect where there is none.
   case withdrawRoutes([VirtualAddress])
-  /// Ask the neighbours whether any of them has one of these addresses; answered by `Input.addressClaimed` if so.
+  /// Check by ARP or neighbour discovery whether another host has one of these VIPs. A reply arrives as
+  /// `Input.addressClaimed`.
   case askForOwners(group: WireID, [VirtualAddress])
   /// Resolve these addresses afresh and send them an echo request; answered by `Input.vipAnswered` where a node serves
   /// them. An echo request that went to the same MAC address at `echoSince` or later may stand for a new one.
@@ -82,41 +84,41 @@ package enum Effect: Hashable, Sendable {
   /// Run these probes of this host's service now, or right after an attempt that is under way; answered by
   /// `Input.probe`.
   case probeAfresh(group: WireID, [String])
-  /// Run the hook that is notified of this.
+  /// Run the hook that the transition names, without waiting for its result.
   case notifyHook(group: WireID, Transition)
-  /// Run this hook, which is waited for; answered by `Input.hookFinished` with the same operation.
+  /// Run a hook whose result the group waits for; answered by `Input.hookFinished` with the same operation.
   case runHook(group: WireID, operation: UInt64, Hook, Transition)
-  /// Stop the hook with this operation, or do not begin it: it is no longer awaited.
+  /// Stop the hook with this operation number, or do not start it, because its result is no longer needed.
   case cancelHook(group: WireID, operation: UInt64)
-  /// Note this for people.
+  /// Record the event in the journal and the log.
   case journal(Event)
   /// Answer the operator's request.
   case answer(request: UInt64, HandoverAnswer)
-  /// Keep this for the next incarnation: the highest term known of a group.
+  /// Save the group's highest known term in the state file.
   case keepTerm(group: WireID, UInt64)
-  /// Keep this for the next incarnation: the last term in which this node was master of a group.
+  /// Save in the state file the last term in which this node was the group's master.
   case keepMasterTerm(group: WireID, UInt64)
-  /// Keep this for the next incarnation: the manual handover by which this node has a group.
+  /// Save in the state file that this node got the group by a manual handover. Nil clears the entry.
   case keepHandover(group: WireID, LastingHandover?)
-  /// Keep this for the next incarnation: whether this node has a group.
+  /// Save in the state file whether this node is the group's master, so that it can resume after a restart.
   case keepIncumbency(group: WireID, Incumbency?)
-  /// Keep this for the next incarnation: the past of a group's database.
+  /// Save the promotion history of the group's database in the state file.
   case keepRole(group: WireID, RoleMemory)
-  /// Keep this for the next incarnation: the `handover-only` list in force.
+  /// Save the `handover-only` list that is in force in the state file.
   case keepHandoverOnly(group: WireID, HandoverOnlyRecord?)
-  /// Keep this for the next incarnation: whether the node is in maintenance, and until when.
+  /// Save in the state file whether the node is in maintenance, and until when.
   case keepMaintenance(on: Bool, until: Instant?)
-  /// Keep this for the next incarnation: the longest interval by which a node of the cluster is known to live.
+  /// Save in the state file the longest heartbeat interval that any node is known to base its lease on.
   case keepInterval(Duration)
-  /// Keep this for the next incarnation: the names of the nodes on which all agree.
+  /// Save in the state file the names of the voting nodes, on which all nodes agree.
   case keepVoters([String])
-  /// Everything is handed over or released: the process may end.
+  /// All groups have been handed over or released, so the process may exit.
   case left
 }
 
 extension Effect {
-  /// Whether this is left out once the lease has turned out to be lost: the lease must not be extended without the
-  /// peers hearing of it.
+  /// Whether the effect is skipped once the lease is lost. The lease must not be extended without the peers hearing of
+  /// it.
   package var isUnderLease: Bool {
     switch self {
     case .send, .renewLease, .openGate, .drainGate, .retimeGate, .announceRoutes: true
@@ -132,8 +134,8 @@ extension Effect {
 }
 
 package enum HandoverAnswer: Hashable, Sendable {
-  /// This node is master now.
+  /// The handover succeeded, and the named node is master.
   case done(master: String)
-  /// Nothing changed; says why and what would help.
+  /// The handover was refused and nothing changed. The text says why, and what would help.
   case refused(String)
 }

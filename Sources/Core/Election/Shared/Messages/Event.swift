@@ -8,97 +8,97 @@ package enum Event: Hashable, Sendable {
   /// A group changed its state on this node.
   case transition(group: String, from: GroupState, to: GroupState, term: UInt64, reason: Reason)
   case handoverBegan(group: String, to: String, cause: HandoverCause)
-  /// A handover that was begun here came to nothing; the group stays.
+  /// A handover that this node began has failed, so the group has not moved.
   case handoverFailed(group: String, to: String, cause: String)
-  /// The group was handed over, and its open connections may finish here for so long.
+  /// The group was handed over, and its open connections have `limit` to finish on this host.
   case drainBegan(group: String, to: String, limit: Duration)
-  /// The drain is over. So many connections had finished at the last count, and so many were left, which are reset
-  /// unless the group was taken back.
+  /// The drain has ended. `finished` and `left` are the numbers of connections at the last count. Those left are reset
+  /// unless this node took the group back.
   case drainEnded(group: String, DrainEnd, finished: Int, left: Int, after: Duration)
-  /// A group with `drain` is handed over without one, so its connections are reset.
+  /// A group that has `drain` configured is handed over without draining, so its connections are reset.
   case drainSkipped(group: String, cause: String)
-  /// This node cannot forward to draining nodes, or cannot go on.
+  /// Forwarding to draining nodes could not be set up, or has stopped working.
   case forwardingFailed(group: String, cause: String)
-  /// A step of the ride-through for an old master.
+  /// A provisional takeover (ride-through) has begun or ended. `node` is the old master.
   case rideThrough(group: String, node: String, RideThroughStep)
-  /// A group stays here although something forbids it, since no live node may hold it.
+  /// This node stays master although it is ineligible, because no live node is eligible.
   case kept(group: String, though: Ineligibility)
-  /// Something has happened to the role of a group's databases.
+  /// The group's databases have changed roles, or their roles conflict.
   case primary(group: String, PrimaryNews)
-  /// A move waits for the operator, or none does any more.
+  /// A move of the group waits for a manual handover. Nil means that no move is waiting any more.
   case movePending(group: String, PendingMove?)
   /// Another node is seen to be the group's master.
   case masterSeen(group: String, node: String, term: UInt64)
-  /// No node holds a group, and a takeover would have been over by now.
+  /// The group has had no master for longer than a takeover needs.
   case vacant(group: String, for: Duration)
-  /// Two nodes are master: this one and another.
+  /// Split brain: both this node and the named one are master.
   case rivalSeen(group: String, node: String)
-  /// A node that is not heard answers pings of the VIPs, so they are not taken over. Several are named where it may be
-  /// any of them.
+  /// A node whose heartbeats do not arrive still answers pings of the VIPs, so this node does not take over. `node`
+  /// names several nodes if the answers could come from any of them.
   case heartbeatsBlocked(group: String, node: String)
-  /// It has stopped answering them.
+  /// A master whose heartbeats were blocked has stopped answering pings of the VIPs.
   case vipUnanswered(group: String, node: String, for: Duration)
-  /// A peer named a term that no changes of masters can have led to; it is ignored. Noted once for each incarnation of
-  /// the peer.
+  /// A peer reported an implausibly high term, which is ignored. This is logged once per incarnation of the peer.
   case termRefused(group: String, node: String, term: UInt64)
-  /// An address of the group had been removed by another program and is put back.
+  /// Another program removed a VIP, and the agent is adding it again.
   case addressRepaired(group: String, VirtualAddress)
-  /// Another host, which is none of the cluster's, answers for an address that is held here.
+  /// A host outside the cluster answers for one of the group's VIPs.
   case addressClaimed(group: String, AddressConflict, yields: Bool)
-  /// Something bars this host from an address of the group, or nothing does any more.
+  /// A fault keeps this host from serving a VIP. Nil means that the fault has ended.
   case addressFault(group: String, VirtualAddress, AddressFault?)
-  /// The hook before a promotion refused it, or did not answer.
+  /// The `before-promote` hook refused the promotion or timed out.
   case promotionRefused(group: String, cause: String)
-  /// An operation on addresses failed.
+  /// Adding or removing VIPs failed.
   case addressesFailed(group: String, String)
   /// A peer was heard for the first time, or again.
   case peerAlive(node: String)
   case peerRestarted(node: String)
-  /// A peer fell silent for good.
+  /// A peer was declared dead, because it stayed silent and answered no challenge.
   case peerDead(node: String, silence: Duration, challenges: Int)
-  /// A peer was silent for nearly as long as it takes to be given up.
+  /// A peer was silent for almost long enough to be declared dead.
   case nearMiss(node: String, CloseCall)
   /// A peer sent its shutdown notice.
   case peerLeft(node: String)
-  /// A peer's guardian said that the agent is gone and its addresses released.
+  /// A peer's guardian sent a death notice: the agent is gone, and its VIPs are released.
   case peerObituary(node: String)
-  /// A probe's verdict changed: of the service here, or of the one on another node.
+  /// A probe's verdict changed. `of` names the node whose service is probed, and is nil for the local service.
   case probeChanged(group: String, probe: String, of: String?, isPassing: Bool, detail: String)
-  /// What a probe adds to the priority here has changed.
+  /// A probe's contribution to this node's priority has changed.
   case probeWeighs(group: String, probe: String, weight: Int)
-  /// Another node has come to a verdict on the service here.
+  /// Another node that probes this node's service has reached a verdict.
   case probeSeen(group: String, probe: String, by: String, verdict: ProbeVerdict)
   case linkChanged(interface: String, isUp: Bool, isMissing: Bool = false)
   case maintenance(on: Bool)
-  /// This agent ran late.
+  /// The agent woke up late by this duration.
   case late(Duration)
-  /// This host stood still, and its clock with it, as a peer's clock shows.
+  /// This host was paused together with its clock, as a VM can be. A peer's timestamps revealed the pause.
   case stoodStill(Duration, seenBy: String)
-  /// This node's lease has another length.
+  /// This node's timeout, which is the length of its lease, has changed.
   case timeoutChanged(TimeoutStatus)
   case leaseLost(LeaseLoss)
-  /// This node has lost a group so often that it must be well for this long before it asks for it.
+  /// Failback is damped: this node has lost the group so often that it must stay healthy for the given time before it
+  /// asks for the group again.
   case damped(group: String, losses: Int, for: Duration)
-  /// Another node's configuration has addresses of a group in a group of another name.
+  /// Another node's configuration puts some of a group's VIPs into a group with a different name.
   case configurationsDisagree(Disagreement, node: String)
   /// A group had to move to a node whose configuration lacks some of its VIPs. Both the old and the new master note it.
   case addressesDropped(group: String, MissingAddresses, node: String)
-  /// Another node may be using another etcd cluster, or none may any more.
+  /// Another node may be using a different etcd cluster. Nil means that the doubt is resolved.
   case arbiterDisputed(ArbiterDispute?)
   /// A new configuration is in force.
   case reconfigured
-  /// Something happened that must not: a defect of Baton.
+  /// An internal invariant was violated, which is a bug in Baton.
   case defect(String)
 }
 
-/// What a journal notes of a group's databases.
+/// An event that concerns the primary and replica roles of a group's databases.
 package enum PrimaryNews: Hashable, Sendable {
   case promoted
   /// An operator has declared this node's server the true primary.
   case forced
   case superseded(by: String)
   case reinstated
-  /// These nodes' servers have all been primary for longer than a switchover takes.
+  /// The databases on these nodes have all been primary at once for longer than a switchover takes.
   case conflict([String])
   case conflictEnded
 }

@@ -9,32 +9,34 @@ import Settings
 import VRRP
 
 package enum Input: Hashable, Codable, Sendable {
-  /// The agent begins. Kernel state from an earlier incarnation has not been undone yet.
+  /// The agent has started. Kernel state that the previous agent left behind has not been cleaned up yet.
   case start
-  /// The time given by `Node.nextDeadline` has come, or may have.
+  /// The timer for `Node.nextDeadline` has fired, possibly early.
   case timer
-  /// A heartbeat arrived whose MAC holds.
+  /// A heartbeat with a valid message authentication code has arrived.
   case heartbeat(Heartbeat)
-  /// A router, of the cluster or not, has advertised that it is master of a group by VRRP. It was sent `to` this host
-  /// from where this one would send.
+  /// A VRRP advertisement has arrived from a router, which need not be a node of the cluster. `to` is the local address
+  /// from which this host would send its own advertisements.
   case advertisement(group: WireID, Advertisement, from: IPAddress, to: IPAddress)
-  /// All groups for which this host cannot send or receive advertisements, and why, whenever that has changed.
+  /// The groups for which this host cannot send or receive VRRP advertisements, each with the cause. The whole list is
+  /// delivered after every change.
   case routerFaults([WireID: String])
-  /// A probe came to a result: of the service here, or of the one on another node.
+  /// A probe has produced a result. `of` names the node whose service was probed, and is nil for the local service.
   case probe(group: WireID, name: String, of: String? = nil, result: ProbeResult)
   case link(interface: String, isUp: Bool)
-  /// This node can be heard and hear, or cannot: its own addresses answer on this host, or none of them does. They are
-  /// on these interfaces.
+  /// Whether at least one of this node's own addresses is usable, so that it can exchange heartbeats. `through` lists
+  /// the interfaces that have those addresses.
   case reach(Bool, through: Set<String>)
-  /// All that bars this host from virtual addresses, whenever that has changed or the configuration has.
+  /// The VIPs that this host cannot serve, each with the cause. The whole list is delivered after every change and
+  /// reload.
   case addressFaults([VirtualAddress: AddressFault])
-  /// An effect on addresses is done.
+  /// An effect that adds, removes or drains VIPs has finished.
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
   /// The real MAC addresses of this host, by the `interface` of the VIPs, whenever they have changed or the
   /// configuration has.
   case hardwareAddresses([String: HardwareAddress])
-  /// The address families that an established BGP session carries, and those of them whose routers have all been silent
-  /// for two keepalive intervals, whenever these or the count have changed.
+  /// The BGP sessions have changed. The first set has the address families that an established BGP session carries, and
+  /// `silent` has those whose routers have all been silent for two keepalive intervals.
   case bgpSessions(
     Set<IPAddress.Family>,
     silent: Set<IPAddress.Family> = [],
@@ -42,54 +44,54 @@ package enum Input: Hashable, Codable, Sendable {
   )
   /// `Effect.forward` is done.
   case forwardingChanged(group: WireID, operation: UInt64, failure: String?)
-  /// The kernel cannot go on forwarding, for this cause.
+  /// The kernel can no longer forward the group's packets to draining nodes.
   case forwardingLost(group: WireID, cause: String)
-  /// `Effect.countConnections` is done; nil when the kernel does not say.
+  /// The result of `Effect.countConnections`. The count is nil if the kernel could not provide it.
   case connectionsCounted(group: WireID, operation: UInt64, count: Int?)
-  /// A hook that was waited for has ended, or its time is up; why it refuses what it was run for, if it does.
+  /// A hook that the group waited for has ended or timed out. `refusal` says why it failed, and is nil on success.
   case hookFinished(group: WireID, operation: UInt64, refusal: String?)
-  /// The program of `master` or `before-promote` has ended, even if it was stopped or is no longer awaited.
+  /// The process of a `master` or `before-promote` hook has exited. This is reported even for a cancelled hook.
   case hookEnded(group: WireID)
-  /// The program of a state hook or a `before-` hook has begun or ended. Each that begins ends once.
+  /// The process of a state hook or a `before-` hook has started or ended. Every start is followed by exactly one end.
   case hookProgress(group: WireID, HookProgress)
-  /// A lease could not be begun, renewed or used. Comes before any other input.
+  /// A lease could not be begun, renewed or used. This input is delivered before any other pending one.
   case leaseLost(LeaseLoss)
-  /// Addresses that this node holds have disappeared without its doing.
+  /// Something other than the agent has removed VIPs that this node holds.
   case addressesLost(group: WireID, [VirtualAddress])
-  /// Another host, which is none of the cluster's, says that it has an address of this group.
+  /// A host outside the cluster answers for one of the group's VIPs.
   case addressClaimed(group: WireID, AddressConflict)
   /// Another node has answered a ping of an address of this group.
   case vipAnswered(group: WireID, VIPAnswer)
-  /// What the neighbours know of this group's addresses is outdated, such as a MAC address.
+  /// The neighbours' ARP or neighbour cache entries for the group's VIPs are stale, for example after a MAC change.
   case neighboursOutdated(group: WireID)
-  /// The arbiter outside of the cluster has said something.
+  /// Replies or notifications have arrived from the arbiter (etcd).
   case arbiter([ArbiterNews])
-  /// A peer, by its position, is to get a heartbeat without groups, which has room for `Heartbeat.outages`.
+  /// Asks for a heartbeat without group records, which leaves room for `Heartbeat.outages`. `to` is the peer's index.
   case sendEmpty(to: Int)
-  /// The operator asks for a handover; to the best successor when no node is named.
-  /// A forced one overrules a handicap, or declares that node's database the true primary.
+  /// The operator asks for a handover, to the best successor if `to` is nil. A forced handover accepts a successor with
+  /// a `Handicap`, or declares the successor's database the true primary.
   case handover(request: UInt64, group: WireID, to: String?, isForced: Bool = false)
-  /// A manual handover to this node is not to suspend failback any longer.
+  /// The manual handover that gave this node the group should stop suspending failback.
   case endManualHandover(group: WireID)
-  /// Faults are injected on purpose until then, and say nothing of the hosts; nil when that is over.
+  /// `baton drill` injects faults until the given time, so they do not count against the hosts. Nil ends the drill.
   case drill(until: Instant?)
-  /// `Effect.countFrames` is done; nil when the kernel does not say.
+  /// The result of `Effect.countFrames`. Nil if the kernel could not provide the count.
   case framesCounted(UInt64?)
-  /// The operator turns maintenance on, up to some time or without end, or off.
+  /// The operator turns maintenance on or off. With a nil `until`, maintenance has no time limit.
   case maintenance(on: Bool, until: Instant?)
-  /// The configuration changed; cluster, nodes' names and this node are the same as before. Its fingerprint comes
-  /// along, since that of thousands of groups takes longer than a lease can wait.
+  /// The configuration was reloaded; the cluster, the nodes' names and this node's identity are unchanged. The caller
+  /// supplies the fingerprint, because hashing thousands of groups here could let the lease expire.
   case reconfigure(ClusterSettings, fingerprint: UInt64)
-  /// All anycast groups whose real servers all have a verdict, whenever that has changed.
+  /// The anycast groups whose real servers all have a probe verdict. The whole set is delivered after every change.
   case serversProbed(Set<WireID>)
-  /// Something has changed that the peers show of this host.
+  /// A fact about this host has changed that heartbeats pass on to the peers.
   case host(HostNews)
-  /// The agent is asked to stop: hand everything over, then say so.
+  /// The agent is asked to stop. The node hands over all its groups, and then emits `Effect.left`.
   case leave
-  /// The agent is asked to stop once more: it waits for no drain any longer.
+  /// The agent is asked to stop a second time, so it no longer waits for drains to finish.
   case leaveNow
 
-  /// The same for a caller that has the time.
+  /// Builds the `reconfigure` input and computes the fingerprint, which is slow with thousands of groups.
   package static func reconfigure(_ settings: ClusterSettings) -> Input {
     .reconfigure(settings, fingerprint: settings.fingerprint)
   }

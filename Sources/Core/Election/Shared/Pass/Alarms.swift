@@ -3,54 +3,53 @@
 import Base
 
 package enum Alarm: Hashable, Codable, Sendable {
-  // While it listens.
+  // Timers of the `init` state.
   case cleaningRetry, listening, contact
-  // As a backup.
+  // Timers of a backup.
   case catchUp, rankDelay, reports, damping, timeout, ping
-  // By VRRP.
+  // Timers of the VRRP election.
   case masterDown, advertisement
-  // Before joining an anycast group.
+  // The wait for verdicts on the real servers before this node joins an anycast group.
   case servers
-  // Before a promotion.
+  // The timeout of `before-promote`, and the backoff after it has refused.
   case promotionHook, promotionPause
-  // As master.
+  // Timers of a master.
   case announcement, repair, removalRetry, kernel, oneWayRival, successorPause, masterHook, session, recheck
-  // Before the AS path is prepended.
+  // The delay before a new master prepends its BGP AS path.
   case plainPath
-  // While a failure does not count yet.
+  // The grace period in which a probe's failure does not count yet.
   case reprieve
-  // In a fault.
+  // Timers of the `fault` state.
   case addressPause, foreignOwner
-  // In a handover.
+  // Timers of a handover.
   case phaseRepeat, phaseDeadline, withdrawal, releaseHook
-  // In a drain.
+  // Timers of a drain.
   case drain, connectionCount, forwarding, routes
-  // After a provisional takeover.
+  // The time at which a provisional takeover becomes final.
   case rideThrough
-  // In a group that follows a primary.
+  // Timers of a group that follows a primary database.
   case primaries, rolePolling, refusal
-  // For an operator.
+  // The timeout of an operator's request, and the delay before the warning that a move needs the operator.
   case request, pendingMove
-  // As a voter.
+  // The waits for giving or requesting quorum votes.
   case vote
-  // Behind many other groups.
+  // The waits that let other groups go first when many groups are busy at once.
   case slot, turn
-  // For the journal.
+  // The delay before a group without a master is logged as vacant.
   case vacancy
 }
 
-/// The earliest moment that a group waits for, and why.
+/// The earliest time at which a group must be evaluated again, and the timer that asks for it.
 package struct Alarms: Hashable, Codable, Sendable {
-  /// The earliest one; nil when the group waits for nothing but news.
+  /// The earliest alarm, or nil if the group waits only for inputs.
   package private(set) var next: Ring?
 
-  /// One alarm and its time.
   package struct Ring: Hashable, Codable, Sendable {
     package let alarm: Alarm
     package let at: Instant
   }
 
-  /// Sets an alarm. Only the earliest is kept: once it has rung, all conditions are looked at again.
+  /// Sets an alarm. Only the earliest is kept, because the evaluation that it triggers sets all others again.
   mutating func set(_ alarm: Alarm, at instant: Instant) {
     if let next, next.at <= instant { return }
     next = Ring(alarm: alarm, at: instant)

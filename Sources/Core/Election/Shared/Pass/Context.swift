@@ -1,76 +1,77 @@
-// The inputs from the node to a group's state machine, and its outputs.
-
 import Base
 import Heartbeats
 import Settings
 
-/// What holds for the whole node at one moment.
+/// A snapshot of the node-wide facts that a group's state machine reads.
 package struct Context: Sendable {
   package var now: Instant
   package var members: Members
-  /// Each node's status, by position. This node's own entry is no peer.
+  /// The status of each node, by its index in the configuration. The entry at this node's own index is a placeholder.
   package var peers: [PeerStatus]
-  /// The time spans of this node's configured timeout.
+  /// The durations that derive from this node's configured timeout.
   package var timing: Timing
-  /// Until when a master may answer that lived by a longer interval, as an earlier incarnation knew, and died unheard.
+  /// The latest end of the lease of a master that died before this agent heard it. It follows from the longest
+  /// heartbeat interval that the previous agent knew of.
   package var formerLeaseEnds: Instant?
-  /// Since when this node can hear at all; nil while none of its own addresses answers.
+  /// The time since which this node has had a usable address of its own for heartbeats. Nil while it has none.
   package var reachSince: Instant?
-  /// Whether it has lost its own addresses while other nodes were alive, which serve without it now.
+  /// Whether this node lost its own addresses while other nodes were alive, so that they serve without it.
   package var isCutOff: Bool
-  /// The interfaces that have its own addresses.
+  /// The interfaces that carry this node's own addresses.
   package var ownInterfaces: Set<String>
   /// The interfaces that have just lost their carrier, which may be back in a moment.
   package var fadingInterfaces: Set<String>
-  /// How long a node that has just begun only listens, as the operator wants it.
+  /// The configured `startup-delay`: how long a node only listens after it has started.
   package var startupDelay: Duration
   /// The worst recent round trip to any peer.
   package var roundTrip: Duration
-  /// How long it takes to ask about all groups and to read the answers. Asking sooner only adds delay.
+  /// The time needed to ask the peers about all groups and read their replies. Repeating a request sooner only adds
+  /// delay.
   package var speakingTime: Duration
   /// How long a group may have to wait for others to move first.
   package var pacing: Duration
-  /// When this node's lease ends; now, if it has none.
+  /// When this node's lease ends. Equal to `now` if the node has no lease.
   package var leaseEnds: Instant
-  /// Whether the kernel closes a gate when this node may not answer.
+  /// Whether this host has a gate, so that the kernel blocks the VIPs when the lease expires.
   package var isGated: Bool
-  /// How long the kernel may take to change addresses before another node serves.
+  /// How long a master waits for the kernel to add or remove VIPs before it lets another node take over.
   package var kernelTimeout: Duration
   package var isLeaving: Bool
   package var isInMaintenance: Bool
   /// The end of the hold-down after the agent was late.
   package var holdDownUntil: Instant?
-  /// Until when an agent that was late, if only a little, still reads what was sent meanwhile.
+  /// The time until which an agent that woke up late reads its queued heartbeats before it takes anything over.
   package var catchUpUntil: Instant?
-  /// Until when a peer's new incarnation, heard but not admitted yet, is waited for.
+  /// The deadline for waiting on a restarted peer whose heartbeats have arrived but are not accepted as fresh yet.
   package var contactUntil: Instant?
 
-  /// What a voter needs to know; nil in a pair without an arbiter.
+  /// The state of the voting. Nil in a two-node cluster without an arbiter.
   package var quorum: QuorumContext?
-  /// Whether VIPs are pinged while their master is not heard, and the peers that are being challenged.
+  /// Whether this node pings the VIPs of a master that it does not hear. `suspects` lists the peers that are being
+  /// challenged.
   package var pingsVIP: Bool = false
   package var suspects: [Int] = []
-  /// The agent is stopping, and waits for no drain.
+  /// Whether the agent is stopping without waiting for drains.
   package var isHurried: Bool = false
   /// This host's real MAC addresses, by interface.
   package var hardwareAddresses: [String: HardwareAddress] = [:]
   /// The address families that an established BGP session carries.
   package var routedFamilies: Set<IPAddress.Family> = []
-  /// The routed families whose routers have all been silent for two keepalive intervals.
+  /// The address families whose BGP routers have all been silent for two keepalive intervals.
   package var silentFamilies: Set<IPAddress.Family> = []
   var bgpSessionCount = BGPSessionCount()
-  /// How long a new master's AS path stays plain; nil if it is never prepended.
+  /// How long a new master waits before it prepends its BGP AS path. Nil if the path is never prepended.
   package var prependDelay: Duration?
   /// The anycast groups whose real servers all have a verdict.
   package var probedGroups: Set<WireID> = []
   var host = HostFacts()
   var hooks = HookWindow()
-  /// Whether faults are injected on purpose.
+  /// Whether `baton drill` is injecting faults.
   var isDrilled: Bool = false
 
-  /// This node's position among the nodes.
+  /// This node's index in the configured list of nodes.
   package var here: Int { members.here }
-  /// The nodes' names, wire identities, and first addresses, which decide between equal priorities.
+  /// The nodes' names, in configuration order like `ids` and `addresses`. The address breaks ties between priorities.
   package var names: [String] { members.names }
   package var ids: [WireID] { members.ids }
   package var addresses: [IPAddress] { members.addresses }
@@ -80,23 +81,23 @@ package struct Context: Sendable {
   package var listeningTime: Duration {
     max(timing.detectionTime(), formerLeaseEnds.map { $0 - now } ?? .zero)
   }
-  /// When listening ends if some peer stays unheard. Silence is no evidence while this node is unreachable, so the time
-  /// counts from when its own addresses answer. Should they never come, it serves all the same.
+  /// Returns when the `init` state ends if a peer stays unheard. Silence is no evidence while this node is unreachable,
+  /// so the time counts from when its own addresses became usable, or from the timeout for that if they never do.
   func listeningEnds(since start: Instant, addressTimeout: Duration? = nil) -> Instant {
     let latest: Instant = start + (addressTimeout ?? Self.ownAddressTimeout)
     return max(start + startupDelay, min(reachSince ?? latest, latest) + listeningTime)
   }
-  /// How long a node waits for its own addresses.
+  /// How long a starting node waits for its own addresses to become usable.
   package static let ownAddressTimeout: Duration = .seconds(60)
   /// The time that a backup waits for each node that may outrank it.
   var rankDelay: Duration { timing.rankDelay + roundTrip * 2 + pacing }
-  /// The time between repeats of a phase.
+  /// The interval at which an unanswered handover message is sent again.
   package var phaseRepeat: Duration { max(.milliseconds(5), min(max(roundTrip * 2, speakingTime), .milliseconds(100))) }
 }
 
-/// The nodes of a cluster in the order of the configuration, as every conclusion asks for them.
+/// The names, IDs and addresses of the nodes in configuration order, precomputed because every evaluation needs them.
 package struct Members: Hashable, Codable, Sendable {
-  /// This node's position.
+  /// This node's index in the lists of names, IDs and addresses.
   package let here: Int
   package let names: [String]
   package let ids: [WireID]
@@ -110,7 +111,7 @@ package struct Members: Hashable, Codable, Sendable {
     addresses = settings.nodes.compactMap(\.addresses.first)
   }
 
-  /// The node with this address, or else the address.
+  /// Returns the name of the node with this address, or the address as text if no node has it.
   func name(ofRouter address: IPAddress) -> String {
     addresses.firstIndex(of: address).map { names[$0] } ?? "\(address)"
   }

@@ -1,4 +1,5 @@
-/// Numbers the effects of a group whose results come back as inputs, so that a late result is told from the awaited one.
+/// Numbers the effects of a group whose results come back as inputs, so that a stale result is not mistaken for the
+/// expected one.
 struct Operations: Hashable, Codable, Sendable {
   private var last: UInt64 = 0
 

@@ -1,12 +1,12 @@
 import Settings
 
-/// Where conclusions go: effects in order, and whether peers must hear of it at once.
+/// The output of the state machine: its effects in order, and whether a heartbeat must be sent at once.
 package struct Outbox: Sendable {
   package var effects: [Effect] = []
   package var isDirty = false
-  /// When further groups may move.
+  /// Limits the rate at which this node's groups move.
   var pacer = Pacer()
-  /// When further groups may ping.
+  /// Limits the rate at which this node's groups ping their VIPs.
   var pings = PingBudget()
 
   mutating func journal(_ event: Event) { effects.append(.journal(event)) }

@@ -11,7 +11,7 @@
 
 import Base
 
-/// Everything that one group needs while it takes an input and is evaluated.
+/// The context that a group reads and the output that it writes while it handles one input.
 struct Pass {
   let context: Context
   var outbox: Outbox
@@ -19,20 +19,20 @@ struct Pass {
   var operations: Operations
 
   var now: Instant { context.now }
-  /// This node's position among the nodes.
+  /// This node's index in the configured list of nodes.
   var here: Int { context.here }
 
   mutating func emit(_ effect: Effect) { outbox.effects.append(effect) }
 
   mutating func journal(_ event: Event) { outbox.journal(event) }
 
-  /// Has the group's record sent at the end of this turn, instead of with the next regular heartbeat.
+  /// Makes the node send the group's record right after the current input, instead of with the next regular heartbeat.
   mutating func tellPeers() { outbox.isDirty = true }
 
   /// A new number for an effect whose result comes back as an input.
   mutating func nextOperation() -> UInt64 { operations.next() }
 
-  /// Sets an alarm if the time lies ahead. With nil there is nothing to wait for.
+  /// Sets an alarm and returns `.pending` if `end` is in the future. Returns `.over` if `end` has passed or is nil.
   @discardableResult
   mutating func wait(for alarm: Alarm, until end: Instant?) -> Wait {
     guard let end, now < end else { return .over }
@@ -50,6 +50,6 @@ enum Wait {
 enum RuleResult {
   /// The rule has changed something that other rules read, so the group must be evaluated again.
   case changed
-  /// No rule would conclude anything new.
+  /// The rule has changed nothing that needs another evaluation.
   case settled
 }

@@ -1,30 +1,31 @@
-// Keeps the cost of pinging bounded however many groups a node has. A host has one lease for all its groups, so a few
-// of them, the scouts, find out whether a silent host still answers. The others wait for that result, and then ask at a
-// limited rate.
+// Keeps the cost of pinging VIPs bounded however many groups a node has. A host has one lease for all its groups, so a
+// few groups, the scouts, find out whether a silent host still answers. The others wait for that result, and then ping
+// at a limited rate.
 
 import Base
 import Settings
 
-/// What the pings of all groups of a node share.
+/// The rate limit and the latency estimate that all groups of a node share when they ping VIPs.
 struct PingBudget: Hashable, Codable, Sendable {
   private var scouts: [WireID] = []
   private var nextSlot = Instant(nanoseconds: .min)
   private var latency: Duration = .zero
-  /// How long the first answer of a node took that has never been heard, so that no round trip to it is known.
+  /// How long ARP or neighbour discovery took for a master that was never heard. It substitutes for the unknown round
+  /// trip.
   private var firstAnswer: Duration = .zero
-  /// When an echo was last answered for any group, and when that last blocked a takeover.
+  /// When the last echo reply arrived for any group. `blockedAt` is the last time that a reply blocked a takeover.
   private(set) var echoedAt: Instant?
   private(set) var blockedAt: Instant?
-  /// Until when the first echo of a master that has answered ARP may be on its way.
+  /// The time by which the first echo reply should arrive from a master that has answered ARP.
   private(set) var echoDue: Instant?
 
   static let mostScouts: Int = 16
-  /// The time between two paced pings.
+  /// The time between two rate-limited pings.
   static let spacing: Duration = .microseconds(500)
-  /// Paced pings go in batches, so that the agent wakes up less often.
+  /// Rate-limited pings are sent in batches at this interval, so that the agent wakes up less often.
   private static let batch: Duration = .milliseconds(10)
 
-  /// Makes a group a scout if there is room. Whether it is one.
+  /// Adds the group to the scouts, the few groups that may ping at once. Returns false if there are enough scouts.
   mutating func enlist(_ group: WireID) -> Bool {
     guard scouts.count < Self.mostScouts else { return false }
     scouts.append(group)
@@ -33,7 +34,7 @@ struct PingBudget: Hashable, Codable, Sendable {
 
   mutating func dismiss(where isDone: (WireID) -> Bool) { scouts.removeAll(where: isDone) }
 
-  /// When one more paced ping may be sent.
+  /// Reserves a slot for one rate-limited ping, and returns the time at which it may be sent.
   mutating func reserve(at now: Instant) -> Instant {
     nextSlot = max(nextSlot, now - Self.batch) + Self.spacing
     guard nextSlot > now else { return now }
@@ -49,14 +50,14 @@ struct PingBudget: Hashable, Codable, Sendable {
 
   /// Records that an echo request has just been sent to a suspect or unheard master.
   ///
-  /// - Parameter resolution: The time from the first question to the answer by ARP or neighbour discovery.
+  /// - Parameter resolution: The time from the first ARP or neighbour discovery request to its reply.
   mutating func expectEcho(after resolution: Duration, _ context: Context) {
     firstAnswer = context.suspects.isEmpty ? min(resolution, context.timing.detectionTime()) : .zero
     echoDue = context.now + max(context.roundTrip, firstAnswer) * 5 / 4
   }
 
-  /// How long an answer may take: resolution and echo are a round trip each. `latency` can be shorter than one, since
-  /// the reply to an earlier request answers the latest question.
+  /// Returns how long to wait for the reply to a ping. Address resolution and the echo take a round trip each.
+  /// `latency` can be shorter than a round trip, since the reply to an earlier request also counts for the latest one.
   func timeout(_ context: Context) -> Duration {
     max(Timing.pingTimeout, max(context.roundTrip, firstAnswer) * 3, min(latency * 3, context.timing.detectionTime()))
   }

@@ -1,36 +1,37 @@
-// What a node tells its groups of the voters, for one turn.
+// A snapshot of the quorum state, which the node passes to its groups with each input.
 
 import Base
 
 package struct QuorumContext: Hashable, Sendable {
   /// How many votes are a majority, this node's own included.
   package let majority: Int
-  /// This node makes no promise, since its file may have other voters than the others'.
+  /// Whether this node abstains from voting, because its configuration may list other voters than its peers' does.
   let isSuspended: Bool
-  /// A voter that has just begun may have forgotten a promise, and makes none before all of those have ended.
+  /// The time until which this node grants no vote after a start, since a vote that it has forgotten may still be
+  /// binding.
   package let muteUntil: Instant
-  /// When this node sent the last heartbeat that each other one has answered as a voter, by its position.
+  /// For each peer, by node index: when this node sent the latest heartbeat that the peer acknowledged as a voter.
   package let answered: [Instant?]
-  /// When each peer's lease ends at the latest, by its position; nil before it was heard.
+  /// The latest possible end of each peer's lease, by node index. Nil for a peer that has not been heard yet.
   package let leaseEnds: [Instant?]
   let voteTiming: VoteTiming
   /// Nil while this node holds no group under a quorum lease.
   let quorumLeaseEnds: Instant?
-  /// How many votes an arbiter outside of the cluster has, and what those count under.
+  /// The number of votes that the arbiter (etcd) has. They count while `arbiterLease` lasts.
   let arbiterVotes: Int
   let arbiterLease: ArbiterLease?
-  /// Whether there is one, even if it has no vote now.
+  /// Whether an arbiter is configured, even if its vote does not count at the moment.
   let hasArbiter: Bool
 
-  /// How long the arbiter's vote must still count for a group to be taken by it: it is renewed every half second.
+  /// The time that the arbiter's lease must have left for a takeover to rely on it. It is renewed every half second.
   static let arbiterMargin: Duration = .milliseconds(500)
 
-  /// Whether the voters that are heard would be a majority.
+  /// Whether this node, the peers in two-way contact and the arbiter together have a majority of the votes.
   func hearsMajority(_ context: Context) -> Bool {
     context.peers.count { $0.isTwoWay } + (isSuspended ? 0 : 1) + arbiterVotes >= majority
   }
 
-  /// Whether every majority needs the arbiter, and it is not reached.
+  /// Whether no majority is possible without the arbiter, and the arbiter's lease is missing or about to expire.
   func lacksArbiter(_ context: Context) -> Bool {
     majority > context.peers.count && arbiterLease.map { $0.ends <= context.now + Self.arbiterMargin } ?? true
   }
@@ -39,6 +40,6 @@ package struct QuorumContext: Hashable, Sendable {
 /// The lease that covers all of the arbiter's grants.
 struct ArbiterLease: Hashable, Codable, Sendable {
   let id: UInt64
-  /// By this node's clock, which may be slow.
+  /// When the lease ends by this node's clock, which may run slow.
   let ends: Instant
 }

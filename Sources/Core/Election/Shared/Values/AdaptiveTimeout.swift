@@ -9,7 +9,7 @@ package struct Stall: Hashable, Codable, Sendable {
   package enum Kind: Hashable, Codable, Sendable {
     /// This agent ran late.
     case lateness
-    /// This host stood still, and its clock with it.
+    /// This host was paused together with its clock, as a VM can be.
     case pause
     /// A peer was silent, and then spoke again.
     case silence(node: String)
@@ -31,25 +31,27 @@ package struct AdaptiveTimeout: Hashable, Codable, Sendable {
     let cause: Stall
   }
 
-  /// The longest first. Each is newer than the one before it, and takes its place when that expires.
+  /// The timeouts that recent stalls call for, longest first. Each entry is newer than the one before it, and applies
+  /// once that one has expired.
   private var demands: [Demand] = []
-  /// A stall that begins before this is put down to a start or a reload.
+  /// Stalls that begin before this time are ignored, because a start or a reload probably caused them.
   private var settledAt = Instant(nanoseconds: .min)
 
-  /// keepalived's patience with its defaults. A longer stall is no evidence, since no timeout would have helped.
+  /// The upper limit of the adaptive timeout, which is about keepalived's default. Longer stalls are ignored, since no
+  /// timeout would have helped.
   package static let longest: Duration = .seconds(3)
-  /// How long a stall counts.
+  /// How long a stall keeps the timeout raised.
   package static let memory: Duration = .seconds(600)
   private static let mostIntervals: Int = 30
   private static let settling: Duration = .seconds(1)
 
   var demand: Demand? { demands.first }
 
-  /// The longest timeout that some settings allow.
+  /// Returns the longest timeout that the settings allow.
   static func limit(of settings: ClusterSettings) -> Duration {
     let shortest: Duration = settings.timing.lease
     guard settings.timeout == nil, settings.serves(settings.here) else { return shortest }
-    // Another router takes over two advertisement intervals after a death at the earliest.
+    // Another VRRP router can take over two advertisement intervals after this node dies, so the lease must be shorter.
     let routers: [Duration] = settings.ownGroups.compactMap { $0.vrrp.map { $0.interval * 2 - Timing.kernelTick * 2 } }
     return max(shortest, routers.reduce(min(settings.interval * mostIntervals, longest), min))
   }
@@ -60,7 +62,7 @@ package struct AdaptiveTimeout: Hashable, Codable, Sendable {
     let needed: Duration = interval + stall.length * 2
     guard stall.length <= Self.longest, stall.end - stall.length >= settledAt, needed > Timing(interval: interval).lease
     else { return }
-    // Each change of the timeout is an event and a new rule in the gate, so there are only whole intervals.
+    // The timeout is rounded up to whole intervals, because each change logs an event and rewrites the gate's rules.
     let timeout: Duration = min(interval * Int((needed / interval).rounded(.up)), Self.longest)
     demands.removeAll { $0.timeout <= timeout }
     demands.append(Demand(timeout: timeout, cause: stall))
@@ -71,12 +73,12 @@ package struct AdaptiveTimeout: Hashable, Codable, Sendable {
   }
 }
 
-/// How long this node may be silent.
+/// This node's timeout, which is how long it may be silent before its peers declare it dead.
 package struct TimeoutStatus: Hashable, Sendable {
   package let length: Duration
-  /// The configured one.
+  /// The configured timeout, before any adaptation to stalls.
   package let shortest: Duration
-  /// Nil unless a stall has lengthened it.
+  /// The stall that has lengthened the timeout, or nil if the timeout is the configured one.
   package let cause: Stall?
 
   package init(_ length: Duration, shortest: Duration, cause: Stall?) {

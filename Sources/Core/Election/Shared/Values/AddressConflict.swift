@@ -3,10 +3,10 @@
 
 import Base
 
-/// A host that says that it has an address.
+/// Another host's claim to a VIP.
 package struct AddressConflict: Hashable, Sendable, CustomStringConvertible, Codable {
   package let address: IPAddress
-  /// Such as its MAC address.
+  /// Identifies the other host, for example by its MAC address.
   package let owner: String
 
   package init(address: IPAddress, owner: String) { (self.address, self.owner) = (address, owner) }

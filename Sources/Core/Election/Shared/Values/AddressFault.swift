@@ -1,8 +1,8 @@
-// Why a host cannot have an address: facts of the host, known before its kernel is asked for anything.
+// Faults of the host's network configuration, which are detected before the agent tries to add a VIP.
 
 /// Why a host cannot have a virtual address, or cannot serve it reliably.
 package enum AddressFault: Hashable, Codable, Sendable {
-  /// The host has the same address by itself. It is not Baton's to take away.
+  /// The address is already configured on the host outside Baton, so Baton must not remove it.
   case ownAddress
   /// IPv6 is switched off on the interface.
   case noIPv6

@@ -1,10 +1,10 @@
 import Base
 
-/// Why the arbiter's vote does not stand in for a node's.
+/// A doubt whether all nodes use the same etcd cluster. While it lasts, etcd's vote cannot replace a node's.
 package struct ArbiterDispute: Hashable, Codable, Sendable, CustomStringConvertible {
   /// The node that may be using another etcd cluster.
   package let node: String
-  /// The one that it named last; nil when it names none.
+  /// The etcd cluster that the other node last reported, or nil if it reports none.
   package let theirs: StoreIdentity?
   package let own: StoreIdentity
 

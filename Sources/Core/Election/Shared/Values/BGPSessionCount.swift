@@ -1,10 +1,10 @@
-/// The sessions with this host's configured routers.
+/// The numbers of this host's configured BGP sessions, by state.
 package struct BGPSessionCount: Hashable, Codable, Sendable {
   package let established: Int
   package let down: Int
-  /// How many of the established ones have been silent for two keepalive intervals.
+  /// The number of established BGP sessions whose router has been silent for two keepalive intervals.
   package let silent: Int
-  /// Whether a reload has added or reset all that are down.
+  /// Whether all BGP sessions that are down were added or reset by a reload.
   package let isRenewing: Bool
 
   package init(established: Int = 0, down: Int = 0, silent: Int = 0, isRenewing: Bool = false) {

@@ -1,30 +1,30 @@
-// After a refusal nothing is tried again for a while, and for longer after each further one in a row: a kernel or a
-// hook that says no will mostly say it again, and another node can hold the group meanwhile. Where none can, the VIPs
-// are down until this one has tried again: it does so much sooner.
+// Exponential backoff after the kernel or a hook has refused to let this node become master. The refusal is likely to
+// repeat, and another node can hold the group meanwhile. If no other node can, the VIPs are down until the retry, so
+// the backoff is much shorter.
 
 import Base
 
 package struct CoolDown: Hashable, Codable, Sendable {
-  /// A refusal that still counts.
+  /// A refusal whose backoff is still running.
   package struct Refusal: Hashable, Codable, Sendable {
     package let cause: String
-    /// Until when nothing is tried again.
+    /// The end of the normal backoff.
     package let until: Instant
-    /// The same where no other node could hold the group.
+    /// The end of the shorter backoff that applies if no other node could hold the group.
     fileprivate let soonest: Instant
 
     func end(isAlone: Bool) -> Instant { isAlone ? soonest : until }
   }
 
-  /// The refusal that counts now; nil when there is none.
+  /// The refusal that caused the current backoff, or nil if there is no backoff.
   package private(set) var refusal: Refusal?
   private var inARow = 0
 
-  /// The pause after a first refusal where no other node could hold the group, and the longest one there: each attempt
-  /// is in the log, and runs hooks.
+  /// The first backoff if no other node could hold the group. It grows to `longestAlone`, because each attempt is
+  /// logged and runs hooks.
   static let shortest: Duration = .milliseconds(250)
   package static let longestAlone: Duration = .seconds(30)
-  /// The pause after a first refusal, and the longest one.
+  /// The backoff after the first refusal. It doubles up to `longest`.
   package static let first: Duration = .seconds(5)
   package static let longest: Duration = .seconds(300)
 
@@ -37,14 +37,14 @@ package struct CoolDown: Hashable, Codable, Sendable {
     inARow += 1
   }
 
-  /// Takes a refusal that says nothing of the next one.
+  /// Records a refusal with a fixed retry time, without lengthening later backoffs.
   package mutating func refuse(because cause: String, until: Instant) {
     refusal = Refusal(cause: cause, until: until, soonest: until)
   }
 
-  /// Ends the pause; the next refusal costs more all the same.
+  /// Ends the current backoff but keeps the count of refusals, so the next backoff is still longer.
   package mutating func end() { refusal = nil }
 
-  /// Notes a success: the next refusal is the first of its row.
+  /// Records a success, which resets the next backoff to its initial length.
   package mutating func succeed() { inARow = 0 }
 }

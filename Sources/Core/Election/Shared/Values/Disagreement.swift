@@ -2,11 +2,11 @@ import Base
 
 /// A difference between a peer's configuration and this node's.
 package struct Disagreement: Hashable, Codable, Sendable {
-  /// The group, as it is called here.
+  /// The group's name in this node's configuration.
   package let group: String
-  /// The other node, by its position.
+  /// The other node's index in the configuration.
   package let node: Int
-  /// An address of the group that is in another one there, or in one of another name.
+  /// A VIP of the group that the other node's configuration puts into a different or differently named group.
   package let address: IPAddress
   package internal(set) var count = 1
 
@@ -14,6 +14,6 @@ package struct Disagreement: Hashable, Codable, Sendable {
     (self.group, self.node, self.address) = (group, node, address)
   }
 
-  /// `10.0.0.5`, or `10.0.0.5 and 2 more`.
+  /// The affected VIPs as text, such as `10.0.0.5` or `10.0.0.5 and 2 more`.
   package var addresses: String { address.addressOrPort + (count == 1 ? "" : " and \(count - 1) more") }
 }

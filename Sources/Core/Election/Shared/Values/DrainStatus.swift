@@ -2,7 +2,7 @@
 
 import Base
 
-/// How the drain of a group stands on this node.
+/// The progress of a group's drain on this node.
 package struct DrainStatus: Hashable, Sendable {
   package let since: Instant
   package let deadline: Instant
@@ -20,7 +20,7 @@ package enum DrainEnd: Hashable, Codable, Sendable, CustomStringConvertible {
   case deadline
   /// This node is master again, so its connections live on.
   case takenBack
-  /// Something ended it early, for this cause.
+  /// The drain ended early. The text gives the cause.
   case aborted(String)
 
   package var description: String {

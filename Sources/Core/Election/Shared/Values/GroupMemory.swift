@@ -1,25 +1,25 @@
-// What an agent stores of a group, for the agent that follows it.
+// The facts about a group that survive a restart of the agent.
 
 import Heartbeats
 
-/// The manual handover by which this node has a group.
+/// A record that this node became master by a manual handover, which suspends failback.
 package struct LastingHandover: Hashable, Codable, Sendable {
-  /// The term in which it got the group.
+  /// The term in which this node received the group.
   package let term: UInt64
-  /// A hash of the nodes' priorities at that time.
+  /// A hash of the nodes' priorities at the time of the handover.
   package let priorities: UInt64
 
   package init(term: UInt64, priorities: UInt64) { (self.term, self.priorities) = (term, priorities) }
 }
 
-/// How a node has a group, or had it until its mastership was interrupted.
+/// How this node serves a group as master, or served it until a stall, crash or lost link interrupted it.
 package enum Incumbency: String, Hashable, Codable, Sendable {
   case serving
-  /// Although it is unhealthy.
+  /// The node keeps the group although it is unhealthy.
   case keeping
 }
 
-/// One group's share of the state file.
+/// One group's entries in the state file.
 struct GroupMemory {
   /// The last term in which this node was master; 0 if it never was.
   let masterTerm: UInt64

@@ -2,25 +2,26 @@
 
 import Base
 
-/// What has become of a hook's program.
+/// The start or the outcome of a hook's process.
 package enum HookProgress: Hashable, Codable, Sendable {
   case began
   case succeeded
-  /// It has exited with an error, or its time is up.
+  /// The hook exited with an error or timed out.
   case failed
 }
 
 /// Whether a hook may be restarting a service just now.
 struct HookWindow: Hashable, Codable, Sendable {
   var running: Int = 0
-  /// When a hook last ended well, unless a later one of its group has failed.
+  /// When a hook last succeeded. A success is discarded if a later hook of the same group fails.
   var lastSuccess: Instant?
 
-  /// A service manager may return before the old process has gone, or the new one listens.
+  /// How long after a hook a probe failure is still attributed to it. A service manager may return before the old
+  /// process has gone, or before the new one listens.
   static let aftermath: Duration = .seconds(3)
 
   var isRunning: Bool { running > 0 }
 
-  /// Whether a hook may explain a failure that began at some time.
+  /// Whether a running or recent hook may have caused a probe failure that began at the given time.
   func explains(_ failure: Instant) -> Bool { isRunning || lastSuccess.map { failure <= $0 + Self.aftermath } == true }
 }

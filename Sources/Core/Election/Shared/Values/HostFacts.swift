@@ -1,10 +1,10 @@
-// What the agent knows of its host and the node passes on to the peers.
+// The facts about this host that heartbeats pass on to the peers.
 
 import Base
 import Heartbeats
 import Settings
 
-/// A change of such a fact.
+/// A change to one of the `HostFacts`.
 package enum HostNews: Hashable, Codable, Sendable {
   /// The keys in force, in the order of the key file.
   case keys([KeyTag])
@@ -15,10 +15,10 @@ package enum HostNews: Hashable, Codable, Sendable {
   /// Whether a group's provider fails.
   case providerFails(group: WireID, Bool)
   case programs(group: WireID, ProgramVerdict)
-  /// Nil when the group no longer has a provider.
+  /// The progress of the group's cloud provider. Nil if the group no longer has a provider.
   case providerStage(group: WireID, ProviderStage?)
 
-  /// The group whose planned moves depend on the news.
+  /// The group whose planned moves depend on this change, or nil if no move does.
   var group: WireID? {
     switch self {
     case .providerFails(let group, _), .providerStage(let group, _), .programs(let group, _): group
@@ -27,17 +27,17 @@ package enum HostNews: Hashable, Codable, Sendable {
   }
 }
 
-/// The facts as they stand. A node that was not told its keys says nothing of its host.
+/// The current facts about this host. Heartbeats carry them only once the node has been given its keys.
 package struct HostFacts: Hashable, Codable, Sendable {
   package private(set) var keys: [KeyTag] = []
   package private(set) var hasRefusedFile: Bool = false
   /// The longest time by which this agent has been late.
   package private(set) var worstLateness: Duration = .zero
-  /// Only groups that have any.
+  /// The failed hooks of each group. Groups without failures have no entry.
   package private(set) var failedHooks: [WireID: HookSet] = [:]
   private(set) var providerStages: [WireID: ProviderStage] = [:]
 
-  /// - Returns: Whether anything has changed.
+  /// Applies the change, and returns whether any fact is different afterwards.
   mutating func take(_ news: HostNews) -> Bool {
     switch news {
     case .keys(let new): return exchange(&keys, with: new) != new
@@ -67,7 +67,7 @@ package struct HostFacts: Hashable, Codable, Sendable {
     return record
   }
 
-  /// Adds to a group's record what only status shows.
+  /// Adds the failed hooks and the probe list to a group's record, for the peers' status output.
   ///
   /// - Parameter differs: Whether the receiver has another configuration, and so perhaps other probes.
   func complete(_ record: inout GroupRecord, of group: GroupSettings, differs: Bool) {
@@ -76,11 +76,11 @@ package struct HostFacts: Hashable, Codable, Sendable {
   }
 }
 
-/// What keeps this host from serving addresses, whichever group has them.
+/// The faults that keep this host from serving VIPs, across all groups.
 struct HostFaults: Hashable, Codable, Sendable {
   /// The interfaces without a carrier.
   var downLinks: Set<String> = []
   var addressFaults: [VirtualAddress: AddressFault] = [:]
-  /// Why this host cannot speak VRRP for groups.
+  /// The groups for which this host cannot use VRRP, each with the cause.
   var routerFaults: [WireID: String] = [:]
 }

@@ -11,34 +11,35 @@ package enum Ineligibility: Hashable, Codable, Sendable {
   case leaving
   /// The host has lost its own addresses, so that the others do not hear it any more.
   case ownAddressLost
-  /// In a routed group: no BGP session, and no carrier on this or any other heartbeat interface.
+  /// The group uses BGP, no BGP session is up, and neither this nor any other heartbeat interface has a carrier.
   case unreachable(interface: String)
-  /// This host cannot send or receive the advertisements of a VRRP group, for this cause.
+  /// This host cannot send or receive the group's VRRP advertisements. The text gives the cause.
   case vrrpUnavailable(String)
-  /// An interface of the group's addresses has no carrier or is missing. Only reports tell the two apart.
+  /// An interface of the group's VIPs has no carrier or is missing. `isMissing` affects only the message.
   case linkDown(interface: String, isMissing: Bool = false)
-  /// The same, and the carrier may be back in a moment: a master goes on, and a backup does not take over.
+  /// An interface lost its carrier less than `carrier-delay` ago. A master keeps serving, and a backup does not take
+  /// over.
   case linkFading(interface: String)
   /// This host cannot have an address of the group.
   case addressFault(VirtualAddress, AddressFault)
   /// A probe has not reached its first verdict.
   case probePending(name: String)
   case probeFailing(name: String, outcome: ProbeOutcome)
-  /// The database on another node was promoted after this one.
+  /// The database on another node was promoted later than this node's database.
   case superseded(by: String)
-  /// The kernel refused the addresses.
+  /// The kernel refused to add the VIPs or to renew the lease, or a host outside the cluster has one of the VIPs.
   case addressFailure(String)
-  /// Another node answers for the addresses, which are in a group of another name there.
+  /// Another node serves the VIPs under a different group name.
   case heldElsewhere(node: String)
   case maintenance
-  /// The agent was recently late.
+  /// The agent recently woke up late, so it takes no new group for a while.
   case holdDown
-  /// The hook before a promotion refused it not long ago.
+  /// The `before-promote` hook has refused, and the backoff is still running.
   case promotionRefused(String)
-  /// The node gets the group only by a manual handover, and nothing else forbids it.
+  /// The node is `handover-only`: it is otherwise eligible, but gets the group only by a manual handover.
   case awaitsOperator
 
-  /// Whether the addresses must go at once, because they cannot answer anyway.
+  /// Whether a master must release the VIPs at once, without a handover, because it cannot serve them anyway.
   var isImmediate: Bool {
     switch self {
     case .ownAddressLost, .vrrpUnavailable, .unreachable, .linkDown, .addressFault, .addressFailure: true
@@ -58,7 +59,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether a stall, a restart or a lost link brings it about for a moment.
+  /// Whether this cause can be the brief side effect of a stall, a restart or a lost link.
   var endsWithHiccup: Bool {
     switch self {
     case .holdDown, .probePending, .unreachable, .linkDown, .linkFading, .ownAddressLost, .awaitsOperator: true
@@ -68,10 +69,10 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether the node still takes a group back when its successor fails.
+  /// Whether a node that is ineligible for this cause still takes the group back when its successor fails.
   var allowsTakingBack: Bool { self == .maintenance || self == .awaitsOperator }
 
-  /// Why a handover is begun on account of it.
+  /// The cause that a handover reports when this ineligibility has triggered it.
   var cause: HandoverCause {
     switch self {
     case .leaving: .shutdown
@@ -84,7 +85,7 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether it makes a fault; a node in maintenance or hold-down, say, is a backup that does not take over.
+  /// Whether this cause puts the node into the `fault` state. Otherwise the node is a backup that does not take over.
   var isFault: Bool {
     switch self {
     case .linkFading, .heldElsewhere, .maintenance, .holdDown, .promotionRefused, .awaitsOperator: false
@@ -120,7 +121,7 @@ extension Ineligibility: CustomStringConvertible {
     }
   }
 
-  /// Says that it has ended.
+  /// The message that reports the end of this ineligibility.
   var recovery: String {
     switch self {
     case .notParticipating: "this node now has a priority in the group"

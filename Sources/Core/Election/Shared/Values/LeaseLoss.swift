@@ -1,15 +1,15 @@
 import Base
 
-/// Why a lease ended that was to go on.
+/// The reason why a lease ended unintentionally.
 package enum LeaseLoss: Hashable, Codable, Sendable {
-  /// It had run out when the kernel was asked to make it longer.
+  /// The lease had already expired when the agent tried to renew it.
   case expired
   /// Only the quorum lease had run out.
   case quorumExpired
-  /// The kernel refused, for this cause.
+  /// The kernel refused the lease operation. The text gives the cause.
   case refused(String)
 
-  /// This loss, met while changing a lease of that kind. Should the node lease be over as well, its own renewal says
-  /// so.
+  /// Returns `.quorumExpired` for an expiry that was found while changing the quorum lease, and any other loss
+  /// unchanged. If the node lease has expired too, its own renewal reports that.
   package func of(_ kind: LeaseKind) -> LeaseLoss { self == .expired && kind == .quorum ? .quorumExpired : self }
 }

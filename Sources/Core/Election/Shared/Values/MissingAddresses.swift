@@ -5,14 +5,14 @@ import Base
 
 /// The VIPs that one node has in a group and another node lacks.
 package struct MissingAddresses: Hashable, Codable, Sendable, CustomStringConvertible {
-  /// Empty where two lists are only known to differ.
+  /// The missing VIPs. Empty if the two nodes' lists are only known to differ.
   package let named: AddressSpans
 
   private static let mostShown: Int = 4
 
   package init(named: AddressSpans) { self.named = named }
 
-  /// What follows "lacks": `10.0.0.5, 10.0.0.8-10.0.0.9`.
+  /// The text that follows "lacks" in a message, such as `10.0.0.5, 10.0.0.8-10.0.0.9`.
   package var description: String {
     guard !named.isEmpty else { return "some VIPs or has additional ones" }
     let shown: [String] = named.spans.prefix(Self.mostShown).map {
@@ -21,7 +21,7 @@ package struct MissingAddresses: Hashable, Codable, Sendable, CustomStringConver
     return shown.joined(separator: ", ") + (named.spans.count > shown.count ? " and more" : "")
   }
 
-  /// Why a group is not moved to the node that lacks them, and the way out.
+  /// Returns the message that refuses a move to the node that lacks these VIPs, with the remedy.
   package func refusal(toMove group: String, to node: String) -> String {
     "\(group) cannot move to \(node), whose configuration lacks \(self); use the same configuration on all nodes"
   }

@@ -24,7 +24,7 @@ package struct PendingMove: Hashable, Codable, Sendable {
 
   package init(node: String, cause: Cause) { (self.node, self.cause) = (node, cause) }
 
-  /// What waits, why, and what to do.
+  /// Returns the message that tells the operator which move is waiting, why, and which command carries it out.
   package func advice(for group: String) -> String {
     "the move to \(node) waits for the operator, and \(cause); `baton handover \(group) --to \(node)` carries it out"
   }

@@ -16,7 +16,7 @@ package struct Rank: Hashable, Comparable, Codable, Sendable {
   package let address: IPAddress
 
   package init(lacking: Int = 0, missingBGPSessions: Int = 0, priority: Int, address: IPAddress) {
-    // No more than a heartbeat says, so that all come to the same.
+    // The count is capped at what a heartbeat can carry, so that all nodes compute the same rank.
     self.lacking = min(lacking, Int(UInt16.max))
     self.missingBGPSessions = missingBGPSessions
     self.priority = priority
@@ -33,7 +33,8 @@ package struct Rank: Hashable, Comparable, Codable, Sendable {
     )
   }
 
-  /// Whether this rank is higher, and not only because a master lacks some sessions. Those have a grace of their own.
+  /// Whether this rank is higher than the master's, ignoring BGP sessions that only the master is missing. Those move
+  /// the group only after a separate grace period.
   func outranks(master: Rank) -> Bool {
     let missing: Int = min(missingBGPSessions, master.missingBGPSessions)
     return self

@@ -1,5 +1,5 @@
-// Why things are as they are. Every transition carries one of these; status, journal, log and `baton why` print it in
-// this one wording, so that what an operator reads in one place can be searched for in another.
+// The reasons for state transitions. Status, journal, log and `baton why` all print a reason in the same words, so that
+// an operator can search one for what they read in another.
 
 import Base
 import Health
@@ -7,15 +7,15 @@ import Heartbeats
 
 /// Why a group is in its state on this node.
 package enum Reason: Hashable, Codable, Sendable {
-  /// The agent started and listens.
+  /// The agent has started and is listening for its peers.
   case started
-  /// Every peer was heard.
+  /// The `init` state ended because every peer was heard.
   case peersHeard
   /// The listening time passed, and not every peer was heard.
   case listened
   /// No live node holds the group, and this one ranks highest.
   case noMaster
-  /// Other nodes serve the anycast group, and this one is fit to as well.
+  /// This node is eligible, and has joined the other nodes that serve the anycast group.
   case joined
   /// The master fell silent.
   case masterDead(node: String, silence: Duration, challenges: Int)
@@ -23,54 +23,54 @@ package enum Reason: Hashable, Codable, Sendable {
   case masterDied(node: String)
   /// The master gave the group up by itself.
   case masterReleased(node: String)
-  /// The router that was master by VRRP does not advertise any more.
+  /// The VRRP master has stopped sending advertisements.
   case masterSilent(node: String, silence: Duration)
-  /// The router that was master by VRRP has a lower priority.
+  /// This node preempted a VRRP master with a lower priority.
   case tookPrecedence(over: String)
   /// This node gave the group up, and VRRP elects the successor.
   case givenUp(HandoverCause)
   /// The master's agent restarted.
   case masterRestarted(node: String)
-  /// The master handed the group over to this node. The probes are those whose weights caused that.
+  /// The master handed the group over to this node. `probes` names the probes whose weights caused the move.
   case handedOverBy(node: String, cause: HandoverCause, probes: [String] = [])
   /// This node handed the group over.
   case handedOverTo(node: String, cause: HandoverCause, probes: [String] = [])
   /// The successor did not take over.
   case successorFailed(node: String)
-  /// Two masters met, and the other one ranks higher.
+  /// This node yielded in a split brain, because the other master ranks higher.
   case yielded(node: String)
-  /// Two masters met, and the other one has served longer.
+  /// This node yielded in a split brain, because the other master has served longer.
   case yieldedToIncumbent(node: String)
-  /// Two masters met, and the other one took over while this one was not heard.
+  /// This node yielded in a split brain, because the other master took over while this node was not heard.
   case yieldedToSuccessor(node: String)
-  /// Two masters met, and this one only stood in for the other.
+  /// This node yielded in a split brain, because its takeover from the other master was only provisional.
   case yieldedToOldMaster(node: String)
-  /// Two masters met, and the other one has the group by a manual handover.
+  /// This node yielded in a split brain, because the other master got the group by a manual handover.
   case yieldedToChosen(node: String)
-  /// Two masters met, and the other one's database was promoted later.
+  /// This node yielded in a split brain, because the other master's database was promoted later.
   case yieldedToPrimary(node: String)
-  /// Two masters met, and the other one lacks fewer BGP sessions.
+  /// This node yielded in a split brain, because the other master is missing fewer BGP sessions.
   case yieldedToRouted(node: String)
-  /// Two masters, and the other one cannot hear this node, so only this one can give way.
+  /// This node yielded in a split brain, because the other master cannot hear it and so would never yield.
   case yieldedUnheard(node: String)
   /// This agent woke up later than its lease allows, or late in the middle of a takeover.
   case late(Duration)
-  /// This host stood still for longer than its lease, and its clock with it.
+  /// This host was paused, together with its clock, for longer than its lease.
   case stoodStill
   /// The kernel had closed the gate before this agent renewed its lease.
   case leaseExpired
-  /// No majority of the nodes lets this one have the group.
+  /// This node lacks the votes of a majority for the group.
   case noMajority(missing: [String], of: Int)
-  /// Something forbids to hold the addresses.
+  /// This node is not eligible to hold the group.
   case ineligible(Ineligibility)
-  /// Nothing forbids it any more.
+  /// The given cause of ineligibility has ended.
   case recovered(from: Ineligibility)
-  /// Something forbids it, and no live node may hold the addresses, so they stay.
+  /// This node is ineligible but keeps the VIPs, because no live node is eligible.
   case keptThough(Ineligibility)
 }
 
 extension Reason {
-  /// Why a group is taken over from a node that is dead.
+  /// Creates the reason for a takeover from the way in which the master died.
   init(death: PeerStatus.Death, of node: String) {
     self =
       switch death {
@@ -180,7 +180,7 @@ extension Reason: CustomStringConvertible {
     }
   }
 
-  /// What a peer's reason code says, for a message; nil for a code from a newer version.
+  /// Returns the text for a reason code from a peer's heartbeat, or nil for a code from a newer version.
   package static func text(code: UInt8) -> String? {
     switch code {
     case 20: "no priority"

@@ -4,37 +4,37 @@ import Base
 import Health
 import Heartbeats
 
-/// The past of one group's database server on this node. The state file keeps it.
+/// The promotion history of a group's database server on this node. It is saved in the state file.
 package struct RoleMemory: Hashable, Codable, Sendable {
-  /// The server's latest answer.
+  /// The server's latest reply to the role probe.
   package var last: RoleEvidence?
-  /// See `RoleRecord.tenure`.
+  /// Identifies the server's current period as primary. See `RoleRecord.tenure`.
   package var tenure: UInt32?
   package var isForced = false
-  /// The other nodes' tenures, by node name, as they were known at the latest answer. A promotion that the next answer
-  /// shows came after them.
+  /// The other nodes' tenures (periods as primary) by node name, as known at the server's latest reply. If the next
+  /// reply shows a promotion, that promotion is later than all of them.
   package var known: [String: UInt32] = [:]
-  /// The other nodes' tenures that preceded the present tenure.
+  /// The other nodes' tenures (periods as primary) that began before this server's current one, by node name.
   package var superseded: [String: UInt32] = [:]
   /// The node whose server was promoted later.
   package var supersededBy: String?
-  /// Whether this node has been master in the present tenure.
+  /// Whether this node has been master since its database last became primary.
   package var hasServed = false
-  /// Whether a restart, and no decision, gave the server its present role: a replica's as primary, or that of a primary
-  /// with writes of its own as replica.
+  /// Whether the server changed its role through a restart, not by anyone's decision: a replica came back as primary,
+  /// or a primary with writes of its own came back as replica.
   package var isRoleByRestart = false
   /// Whether the server was a primary when this node first saw it, and has not had the VIPs since.
   package var isUnproven: Bool = false
-  /// Redis' history before the last restart in the present tenure.
+  /// The replication history that Redis reported before its last restart as primary.
   var formerHistory: RoleEvidence.History?
 
   package init() {}
 
-  /// Takes an answer of the server. Whether it shows a promotion.
+  /// Records the server's reply to a role probe, and returns whether the reply shows a promotion.
   ///
   /// - Parameters:
-  ///   - evidence: Nil for a server that is primary and says no more.
-  ///   - fresh: A number for a new tenure.
+  ///   - evidence: Nil if the server only says that it is primary.
+  ///   - fresh: The number to use if a new tenure begins.
   mutating func note(_ evidence: RoleEvidence?, fresh: UInt32) -> Bool {
     let earlier: RoleEvidence? = last
     let isPromotion: Bool = earlier.map { evidence?.isPromotion(after: $0) ?? false } ?? false
@@ -56,12 +56,13 @@ package struct RoleMemory: Hashable, Codable, Sendable {
     return isPromotion
   }
 
-  /// Takes what another node says. Only a replica ends a tenure: a node that has just started does not name it yet.
+  /// Records a peer's tenure (period as primary). A record without a tenure ends the known one only if it says replica,
+  /// because a node that has just started does not report its tenure yet.
   mutating func hear(_ record: RoleRecord, from node: String) {
     if record.tenure != nil || record.role == .replica { known[node] = record.tenure }
   }
 
-  /// Begins a tenure after all that are known.
+  /// Begins a new tenure (period as primary) that supersedes all known tenures of other nodes.
   mutating func begin(_ fresh: UInt32, isForced: Bool) {
     (tenure, self.isForced, superseded, supersededBy) = (fresh, isForced, known, nil)
     (hasServed, isRoleByRestart, isUnproven, formerHistory) = (false, false, false, nil)

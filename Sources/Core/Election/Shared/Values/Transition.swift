@@ -1,18 +1,16 @@
-// What a hook is told.
-
 import Heartbeats
 import Settings
 
-/// A change of a group on this node, made or about to be, as hooks are notified of it.
+/// A completed or imminent change of a group's state on this node, as it is passed to a hook.
 package struct Transition: Hashable, Sendable {
   package let from: GroupState
   package let to: GroupState
   package let term: UInt64
   package let reason: Reason
-  /// The hook that is notified; nil when none is.
+  /// The hook to run, or nil if the new state has no hook.
   package let hook: Hook?
 
-  /// - Parameter hook: That of the new state unless said otherwise.
+  /// - Parameter hook: The hook to run. It defaults to the hook of the new state.
   package init(from: GroupState, to: GroupState, term: UInt64, reason: Reason, hook: Hook? = nil) {
     self.hook = hook ?? Hook(to)
     self.from = from
@@ -23,7 +21,7 @@ package struct Transition: Hashable, Sendable {
 }
 
 extension Hook {
-  /// The hook that is told of a state; nil when none is.
+  /// Creates the hook that runs when a group enters the state. Nil for `init`, which has no hook.
   package init?(_ state: GroupState) {
     switch state {
     case .initial: return nil

@@ -5,18 +5,18 @@ import Base
 /// An answer for a VIP from the MAC address of a configured node, or from the group's virtual one.
 package struct VIPAnswer: Hashable, Codable, Sendable {
   package enum Kind: Hashable, Codable, Sendable {
-    /// ARP or neighbour discovery, which switches and clouds also answer for dead hosts.
+    /// A reply to ARP or neighbour discovery. Switches and clouds also send these for dead hosts.
     case resolved
-    /// An echo request to that MAC address, sent no earlier than `echoSince` of the question.
+    /// The reply to an ICMP echo request that was sent no earlier than `echoSince` of `Effect.pingVIPs`.
     case echoed
   }
 
   package let kind: Kind
   /// The interface of the VIP.
   package let interface: String
-  /// As in `Effect.pingVIPs`.
+  /// The `askedAt` time of the `Effect.pingVIPs` that this reply belongs to.
   package let askedAt: Instant
-  /// Whose MAC address it is; nil for the virtual one.
+  /// The node whose MAC address answered, or nil if the group's virtual MAC address did.
   package let node: String?
 
   package init(_ kind: Kind, on interface: String, askedAt: Instant, by node: String?) {
