@@ -1,7 +1,7 @@
-// To copy a value is to count a reference to each of its strings and lists. That is felt when a value has twenty of
-// them, and there are thousands of such values.
+// Copying a struct updates the reference count of each of its strings and arrays. That is slow for thousands of structs
+// with twenty such fields each.
 
-/// A large value that is replaced as a whole, of which all copies share one.
+/// Stores a large value on the heap, where all copies share it. The value can only be replaced as a whole.
 @propertyWrapper
 package struct Boxed<Value: Hashable & Codable & Sendable>: Hashable, Codable, Sendable {
   private final class Box: Sendable {
@@ -29,7 +29,7 @@ package struct Boxed<Value: Hashable & Codable & Sendable>: Hashable, Codable, S
 }
 
 extension Array {
-  /// Asks an element as if it were changed. Else it would be copied first, which for a group costs more than most
-  /// questions.
+  /// Calls a closure on an element in place. The `inout` access avoids a copy of the element, which for a group costs
+  /// more than most queries.
   mutating func ask<Answer>(_ index: Int, _ question: (inout Element) -> Answer) -> Answer { question(&self[index]) }
 }

@@ -1,11 +1,11 @@
-// The addresses of a master: they are added, repaired while they are held, and removed; the kernel answers each time.
+// Adds, restores and removes a master's VIPs, and handles the kernel's result for each operation.
 
 import Base
 import Heartbeats
 import Settings
 
 extension Group {
-  /// Begins: whatever an earlier incarnation left behind is removed first.
+  /// Starts the group. VIPs that the previous agent left behind are removed first.
   mutating func start(_ pass: inout Pass) {
     if delivery.rideThrough.awaitsReturn { pass.emit(.keepSockets(group: settings.name, true)) }
     clean(until: pass.now + pass.context.listeningTime, &pass)
@@ -13,12 +13,12 @@ extension Group {
     evaluate(&pass)
   }
 
-  /// Has whatever an earlier incarnation left behind removed, and listens meanwhile.
+  /// Removes the VIPs that the previous agent may have left behind, and stays in `init` meanwhile.
   mutating func clean(until: Instant, _ pass: inout Pass) {
     state = .initial(until: until, cleaning: remove(settings.virtualAddresses, &pass))
   }
 
-  /// Asks the kernel again to remove leftover addresses, once the pause after its refusal is over.
+  /// Retries the removal of leftover VIPs once the backoff after a failed attempt is over.
   mutating func reviewCleaning(until end: Instant, _ pass: inout Pass) {
     guard let refusal = addresses.pause.refusal, pass.wait(for: .cleaningRetry, until: refusal.until) == .over else {
       return
@@ -27,7 +27,7 @@ extension Group {
     clean(until: end, &pass)
   }
 
-  /// Takes the kernel's answer to an operation; answers to operations that no longer matter are only noted.
+  /// Handles the result of adding or removing VIPs. The result of an outdated operation does not change the state.
   mutating func addressesChanged(operation: UInt64, failure: String?, _ pass: inout Pass) {
     if let failure { pass.journal(.addressesFailed(group: settings.name, failure)) }
     if addresses.departing.removeValue(forKey: operation) != nil { pass.tellPeers() }
@@ -51,17 +51,17 @@ extension Group {
   }
 
   private mutating func cleaned(failure: String?, _ context: Context) {
-    // Without certainty that nothing is left, the node listens on and asks again.
+    // After a failure, leftover VIPs may still be there, so the node stays in `init` and retries.
     if let failure {
       addresses.pause.refuse(because: failure, until: context.now + Timing.removalRetry)
     } else {
-      // The node may have been mute until now: the time to listen begins.
+      // The node may have been unable to send heartbeats until now, so the listening time starts over.
       addresses.pause.succeed()
       state = .initial(until: context.now + context.listeningTime, cleaning: nil)
     }
   }
 
-  /// Changes what this host can serve. Where the group is held, the addresses that it can serve again are added.
+  /// Applies a change to which VIPs this host can serve. A master adds the VIPs that have become available again.
   mutating func updateAvailability(_ pass: inout Pass, _ change: (inout AddressAvailability) -> Void) {
     let former: [VirtualAddress: Ineligibility] = addresses.availability.gaps
     change(&addresses.availability)
@@ -77,14 +77,14 @@ extension Group {
 
   // MARK: Acquiring
 
-  /// Has the kernel add what can be served here; the number of the operation.
+  /// Asks the kernel to add the VIPs that this host can serve, and returns the operation number.
   mutating func acquire(_ pass: inout Pass) -> UInt64 {
     let operation = pass.nextOperation()
     pass.emit(.addAddresses(group: id, operation: operation, servable))
     return operation
   }
 
-  /// The kernel has answered the request to add the addresses.
+  /// Handles the result of adding the VIPs on a new master.
   private mutating func acquired(failure: String?, _ pass: inout Pass) {
     guard let failure else {
       addresses.pause.succeed()
@@ -97,19 +97,19 @@ extension Group {
       notifyHook(of: .master, &pass)
       return
     }
-    // Half of the addresses is worse than none: another node can hold them all.
+    // The node releases the whole group instead of serving part of it, since another node can hold all VIPs.
     addresses.pause.refuse(because: failure, at: pass.now)
     release(next: .fault(.addressFailure(failure)), &pass)
   }
 
-  /// Lets the addresses be answered for, before anybody is told that they are here.
+  /// Opens the gate for the VIPs. This must happen before they are announced.
   private func openGate(_ pass: inout Pass) {
     pass.emit(.openGate(settings.virtualAddresses, until: pass.context.leaseEnds))
   }
 
   // MARK: Repairing
 
-  /// Addresses vanished without our doing: they are put back, and the neighbours are told.
+  /// Restores and announces VIPs that another program has removed.
   mutating func repair(_ some: [VirtualAddress], _ pass: inout Pass) {
     if isDraining, let lost = some.first(where: Set(drained).contains) {
       endDrain(.aborted("another program has removed \(lost)"), &pass)
@@ -144,8 +144,8 @@ extension Group {
     pass.emit(.addAddresses(group: id, operation: operation, some))
   }
 
-  /// The kernel has answered the request to add what was missing. After a refusal it is asked again, and what is here
-  /// is served; when nothing is, another node gets the group.
+  /// Handles the result of restoring missing VIPs. After a failure the master retries and serves the VIPs that it still
+  /// has. If it has none left and another node may take over, it releases the group.
   private mutating func repaired(_ some: [VirtualAddress], failure: String?, _ pass: inout Pass) {
     guard let failure else {
       state.updateHolding { $0.repairs.succeed(some) }
@@ -164,9 +164,8 @@ extension Group {
 
   // MARK: Releasing
 
-  /// Has the addresses removed; what follows then is kept with the operation. A master that hands over serves until
-  /// they are gone, for should that fail, it goes on serving; any other has no right to answer, whatever the kernel
-  /// says.
+  /// Starts removing the VIPs; `next` says what follows the removal. In a handover the gate stays open, because the
+  /// master goes on serving if the removal fails. In every other case the gate closes at once.
   mutating func release(next: Mastership.AfterRelease, _ pass: inout Pass) {
     delivery.cancelDrain()
     delivery.withdraw(settings.virtualAddresses, settings, &pass)
@@ -175,7 +174,8 @@ extension Group {
     state.enter(.releasing(operation: operation, next: next, retryAt: nil))
   }
 
-  /// Lets go for a successor that is ready: by a drain if that is wanted and can be done, else by removing the addresses.
+  /// Releases the group to a successor that is ready. The VIPs are drained if that is configured and possible, and
+  /// otherwise removed.
   mutating func release(to successor: Int, cause: HandoverCause, _ pass: inout Pass) {
     let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
     let rules = drainRulesIfConfigured(pass.context)
@@ -189,7 +189,7 @@ extension Group {
     delivery.endDrain(end, of: id, settings, &pass)
   }
 
-  /// Closes the gate for addresses and has them removed; the number of the operation.
+  /// Withdraws the routes of the VIPs, closes their gate and removes them. Returns the number of the removal operation.
   @discardableResult
   mutating func withdraw(_ some: [VirtualAddress], _ pass: inout Pass) -> UInt64 {
     delivery.withdraw(some, settings, &pass)
@@ -203,7 +203,7 @@ extension Group {
     return operation
   }
 
-  /// The kernel has answered the request to remove the addresses.
+  /// Handles the result of removing a master's VIPs.
   private mutating func released(
     failure: String?,
     _ next: Mastership.AfterRelease,
@@ -251,10 +251,11 @@ extension Group {
 
   // MARK: A kernel that does not answer
   //
-  // As while another program holds the lock of its address tables. A node that waits for it serves nobody, and reports
-  // to be master all the same: the peers must not wait with it.
+  // This happens while another program holds the lock on the kernel's address tables, for example. A node that waits
+  // for the kernel serves nobody but still reports being master, so its peers would not take over.
 
-  /// Lets another node serve when the kernel has kept this one waiting for too long. Docs/Design/Election.md#takeover
+  /// Gives up the group if the kernel takes too long to add or remove the VIPs, so that another node can serve.
+  /// Docs/Design/Election.md#takeover
   mutating func decideSilentKernel(_ pass: inout Pass) -> RuleResult {
     guard case .master(let mastership) = state else { return .settled }
     // Kernel replies that arrived while this agent was stalled are still unread.
@@ -271,8 +272,8 @@ extension Group {
     return .changed
   }
 
-  /// Stops being master without waiting for the kernel. A late addition is undone at once, since the removal is queued
-  /// right behind it.
+  /// Stops being master without waiting for the kernel. If the kernel adds the VIPs late, it removes them again at
+  /// once, since the removal is queued right behind the addition.
   private mutating func abandonAddresses(because cause: String, _ pass: inout Pass) {
     pass.journal(.addressesFailed(group: settings.name, cause))
     addresses.pause.refuse(because: cause, at: pass.now)
@@ -284,8 +285,8 @@ extension Group {
     become(listening, because: .ineligible(.addressFailure(cause)), &pass)
   }
 
-  /// Whether this host may answer as long as the kernel has not removed the addresses: without a gate, once they were
-  /// here.
+  /// Whether this host may keep answering for the VIPs until the kernel removes them. That is so if it has no gate and
+  /// has already held the VIPs.
   private func mayAnswerBehindTheKernel(_ context: Context) -> Bool { !context.isGated && hooks.notified == .master }
 
   /// Whether another host may take over if this one lets go. VRRP's backups are silent, so there may always be one.

@@ -9,7 +9,7 @@ extension Group {
     !election.hasOneMaster && peers.contains { AnycastElection.isServing($0.record) }
   }
 
-  /// Whether that node also has a route for its clients.
+  /// Whether another node serves this anycast group and has a BGP route for at least one VIP.
   package var isReachableElsewhere: Bool {
     !election.hasOneMaster
       && peers.contains { peer in
@@ -17,7 +17,7 @@ extension Group {
       }
   }
 
-  /// Begins to serve when nothing speaks against it. Docs/Design/Election.md#anycast
+  /// Joins the anycast group once this node is eligible and its waits are over. Docs/Design/Election.md#anycast
   mutating func decideAnycastBackup(_ pass: inout Pass) -> RuleResult {
     let ineligibility: Ineligibility? = ineligibility(pass.context)
     if let ineligibility, ineligibility.isFault, !isDraining {
@@ -30,7 +30,7 @@ extension Group {
       refuseOffers(&pass)
       return .settled
     }
-    // A master whose file still says `failover` may hand the group over.
+    // During a rolling change of `mode`, a master that is still configured for `failover` may hand the group over.
     if decideAccepting(&pass) == .changed { return .changed }
     answerOffers(&pass)
     switch AnycastElection.joining(since: since, dampedUntil: dampedUntil(pass.context), settings, peers, pass.context)
@@ -45,7 +45,7 @@ extension Group {
     return .settled
   }
 
-  /// Withdraws when something forbids to serve, and lets go once the routers have followed.
+  /// Withdraws an ineligible node from the anycast group, and removes the VIPs once the routers have had time to react.
   /// Docs/Design/Election.md#anycast
   mutating func decideWithdrawing(_ pass: inout Pass) -> RuleResult {
     guard case .anycast(var anycast) = election else { return .settled }

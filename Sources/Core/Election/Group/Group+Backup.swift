@@ -9,7 +9,8 @@ import Base
 import Settings
 
 extension Group {
-  /// Answers offers, follows the master, and takes over when there is none. Docs/Design/Election.md#states
+  /// Applies a backup's rules: answers handover offers, tracks the master, and takes over when there is none.
+  /// Docs/Design/Election.md#states
   mutating func decideBackup(_ pass: inout Pass) -> RuleResult {
     let ineligibility: Ineligibility? = ineligibility(pass.context)
     // A stopping node stays a backup while it drains, so that it can take the group back.
@@ -37,7 +38,8 @@ extension Group {
     return .settled
   }
 
-  /// Whether this node is eligible, or takes back a group that it has just had although it is not.
+  /// Whether this node may take over: it is eligible, or it may take back a group that it has just held despite being
+  /// ineligible.
   private func mayTakeOver(though ineligibility: Ineligibility?, _ context: Context) -> Bool {
     ineligibility == nil || mayTakeBack(ineligibility, context) || mayTakeBackDrained(context)
       || resumesIneligible(context)
@@ -48,7 +50,7 @@ extension Group {
     quorum(context) != nil && isClaiming && peers.indices.contains { peers.openRelease(of: $0, terms, context) != nil }
   }
 
-  /// Notes that the group has a master. Once that is gone, the ranks take their turns from the beginning.
+  /// Records that the group has a master, so that the rank delays start from zero when that master is lost.
   private mutating func noteMaster() {
     addresses.takeEarlyConflict()
     state.updateBackup { $0.masterlessSince = nil }
@@ -68,7 +70,7 @@ extension Group {
     if isCandidate, decideForeignOwner(&pass) == .changed { return .changed }
     let isNew: Bool = state.backup?.masterlessSince == nil
     if isNew { state.updateBackup { $0.masterlessSince = pass.now } }
-    // While a successor has this node's release, the group is on its way there.
+    // This node does not take over while its own release is pending, since the successor is about to become master.
     guard isCandidate, handover?.phase != .release, election.ping?.holdsBack != true,
       pass.wait(for: .catchUp, until: pass.context.catchUpUntil) == .over
     else { return .settled }
@@ -87,7 +89,7 @@ extension Group {
     // The time in which this node could not have taken over itself does not count as waiting for others.
     backup.electableSince = hearsMajority(pass.context) ? backup.electableSince ?? pass.now : nil
     let waitingSince: Instant = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? pass.now)
-    // The backups time out in the order of their ranks.
+    // The backups' timeouts expire in the order of their ranks, so that no two take over at once.
     var end: Instant = waitingSince + timeout(pass.context) + pass.context.rankDelay * better.count
     if !isNew, let former = backup.timeoutEnds { end = max(end, former) }
     backup.timeoutEnds = end
@@ -103,9 +105,9 @@ extension Group {
   private enum TakeoverObstacle {
     /// The last master has the clients' connections, and goes before every rank.
     case lastMaster(until: Instant)
-    /// A node that drains the group has connections too, and comes next.
+    /// A node that is draining the group still has connections, so only the last master goes before it.
     case drainer
-    /// The higher ranks have not had their turn, or the peers have not had the time to hear of this node.
+    /// The rank delay is still running, or the peers have not had time to hear that this node is a candidate.
     case turn(at: Instant)
     /// A live node has not reported since this one became a candidate, and may be master by now.
     case missingReport
@@ -138,12 +140,12 @@ extension Group {
     guard !backup.isOverdue(at: context.now) else { return [] }
     // Clients wait for a new primary. Asking every node takes one round trip, which is shorter than waiting for reports.
     if settings.followsPrimary { return Set(peers.indices.filter { context.peers[$0].isAlive }) }
-    // The last master passes over all ranks, so it has to ask all of them.
+    // A resuming last master goes before all ranks, so it needs the pre-vote of every live member.
     let members: [Int] = precedence(context) == nil ? [] : peers.liveMembers(of: settings, context)
     return Set(backup.contest.contenders.map(\.node) + members)
   }
 
-  /// Takes over, or else waits for the obstacle to pass. Docs/Design/Election.md#takeover
+  /// Takes over the group, or waits until the `TakeoverObstacle` is gone. Docs/Design/Election.md#takeover
   private mutating func decideTakeover(_ pass: inout Pass) -> RuleResult {
     guard let backup = state.backup else { return .settled }
     switch obstacleToTakeover(as: backup, pass.context) {
@@ -152,12 +154,12 @@ extension Group {
       pass.wait(for: .rankDelay, until: end)
       fallthrough
     case .drainer?:
-      // That node may have released the group to this one, whose hook is already running for it.
+      // The claim is kept during an offer, because `before-promote` may already be running for that handover.
       if peers.offerer(pass.context) == nil { promotion.permits.drop(&pass) }
     case .turn(let time)?:
       pass.wait(for: .rankDelay, until: time)
       promotion.permits.stopAskingPeers(&pass)
-      // A contender that is heard again may not outrank this node after all.
+      // A contender that is heard again may not outrank this node after all, so its report is requested.
       let isRankUnknown: Bool = peers.lacksReport(pass.context) { node, peer, _ in
         peer.record == nil && backup.contest.contenders.contains { $0.node == node }
       }
@@ -172,7 +174,7 @@ extension Group {
 
   /// Takes a group without a master, once the pre-vote and `before-promote` allow it.
   mutating func takeOver(asking preVoters: Set<Int>, _ pass: inout Pass) -> RuleResult {
-    // With a quorum, the node waits for its slot when it asks for votes.
+    // With a quorum, the rate limit on moves is applied later, when the node asks for votes.
     if !needsMajority, !isClaiming, waitForSlot(of: .takeover, &pass) == .pending { return .settled }
     return promote(
       term: terms.next,
@@ -183,15 +185,15 @@ extension Group {
     )
   }
 
-  /// How long other live nodes are waited for at most, to take a group or to say how they stand: longer than all of
-  /// them need one after the other, with their hooks. A node that neither takes the group nor lets it go is faulty.
+  /// The longest time to wait for other live nodes to take the group or to report on it. It exceeds what all of them
+  /// need in turn, including their hooks, so a node that blocks the takeover for longer is faulty.
   package func timeout(_ context: Context) -> Duration {
     max(.seconds(10), (context.timing.rankDelay * 2 + settings.hookTimeout) * peers.count)
   }
 
-  /// When a node that has just become able to take over, or changed its rank, may take over: not before the others had
-  /// the time to hear of that, and it of what they did when they had not; and after a link returned or a new
-  /// configuration brought a node, not before a master that could not be heard until then had the time to be heard.
+  /// Returns the earliest time at which this node may take over. After it has become eligible or changed its rank, it
+  /// waits until the peers can have heard of that and replied. After a link has returned or a reload has added a node,
+  /// it waits until a master that was unreachable before can have been heard.
   private func earliestTakeover(_ context: Context) -> Instant {
     let others = peers.members(of: settings, context)
     let unheard = others.filter { !context.peers[$0].isAlive }
@@ -207,21 +209,21 @@ extension Group {
     return end
   }
 
-  /// How long a new master is waited for after the old one has said that it handed the group over, or has left: the
-  /// report of the one may arrive before that of the other.
+  /// How long to wait for a new master after the old one has reported a handover or shut down. The old master's report
+  /// may arrive before its successor's.
   private func handoverTimeout(_ context: Context) -> Duration {
     guard let former = handovers.lastMaster, !settings.followsPrimary else { return .zero }
     let timeout = Timing.handoverTimeout + context.roundTrip * 2
     let status = context.peers[former]
-    // A master that shut down has already handed over, if it could.
+    // A master that shut down has handed over if it could, so its successor's report may still be on the way.
     guard status.isAlive else { return status.death == .shutdownNotice ? timeout : .zero }
-    // A release names the next term; a master that gives way in another manner keeps its own.
+    // A higher term reveals a handover: a release carries the next term, while any other way of leaving keeps the term.
     return peers[former].record.map { $0.term > terms.ofMasters } ?? false ? timeout : .zero
   }
 
-  /// Whether this node, in maintenance or waiting for the operator, has just handed the group over: should the
-  /// successor fail at once, it is better served from here than not at all. The term rules out nodes that handed it to
-  /// the same successor earlier.
+  /// Whether this node may take back a group that it has just handed over, although it is in maintenance or
+  /// `handover-only`. If the successor fails at once and no other node is eligible, that prevents an outage. The term
+  /// rules out nodes that handed the group to the same successor earlier.
   private func mayTakeBack(_ ineligibility: Ineligibility?, _ context: Context) -> Bool {
     guard ineligibility?.allowsTakingBack == true, !context.isHeldDown, case .backup(let backup) = state,
       let successor = backup.successor, terms.current == terms.handedOver,
@@ -247,7 +249,7 @@ extension Group {
       return context.peers[former].death.map { Reason(death: $0, of: name) } ?? .noMaster
     }
     if peers[former].hasRestarted { return .masterRestarted(node: name) }
-    // Without a report it is heard again, and may not know the group any more.
+    // A former master without a report has only just been heard again, and may no longer have the group configured.
     return peers[former].record == nil ? .noMaster : .masterReleased(node: name)
   }
 

@@ -22,12 +22,12 @@ extension Group {
     release(next: .fault(.addressFailure(claim.description)), &pass)
   }
 
-  /// Whether what is heard now may be the old master's: said before the group moved, and read only now.
+  /// Whether an address conflict may be a stale packet, which the old master sent before the group moved.
   private func isEcho(_ context: Context) -> Bool {
     switch state {
     case .master: context.now - since < Timing.echo
     case .backup(let backup):
-      // A node that has just begun to take part, and found no master, has missed no move.
+      // A node that found no master when it left `init` has seen no move, so the packet cannot be stale.
       backup.masterlessSince.map { start in
         !(start == since && [.listened, .peersHeard].contains(reason)) && context.now - start < Timing.echo
       } ?? true
@@ -35,8 +35,8 @@ extension Group {
     }
   }
 
-  /// Whether this node gives way to another host that has an address. Without an own address it cannot hear the others,
-  /// and the host that answers may be one of them. With VRRP, advertisements alone decide.
+  /// Whether this node gives up the group when another host answers for a VIP. A node without an address of its own
+  /// always does, because it cannot hear its peers and the answer may come from one. A VRRP group never does.
   func yields(_ context: Context) -> Bool {
     if case .vrrp = election { false } else { settings.delivery.onConflict == .yield || context.reachSince == nil }
   }

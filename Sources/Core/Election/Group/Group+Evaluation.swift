@@ -1,10 +1,9 @@
-// Derives a group's state from the facts. Each round looks at all of them, and a round in which a rule fires is followed
-// by another.
+// Derives a group's state from the facts. Each round applies all rules, and is repeated if a rule changed something.
 
 import Base
 
 extension Group {
-  /// Applies the election's rules: it learns from the peers, decides, and then acts on the state that has settled.
+  /// Evaluates the group: reads the peers' reports, applies the rules until none fires, and acts on the final state.
   mutating func evaluate(_ pass: inout Pass) {
     // Terms, verdicts and roles come first, since eligibility and rank follow from them. A role follows from the verdicts.
     reviewTerms(&pass)
@@ -19,7 +18,7 @@ extension Group {
       reviewHandoverOnly(&pass)
       reviewBGPSessions(&pass)
       reviewCandidacy(&pass)
-      // A drain that must end gives no more right to take the group back.
+      // Drains are reviewed before the rules run, so that an ended drain no longer entitles this node to take over.
       reviewDelivery(&pass)
       // Pings and votes depend on the candidacy, and a promotion needs their result.
       reviewPing(&pass)
@@ -34,7 +33,8 @@ extension Group {
 
   private static let mostRounds: Int = 8
 
-  /// Runs once, after the last round, so that no route, ping, hook or event is made for a state that lasted no time.
+  /// Acts on the settled state. It runs once, after the last round, so that an intermediate state causes no route,
+  /// ping, hook or event.
   private mutating func finish(_ pass: inout Pass) {
     promotion.reviewSlot(&pass)
     probes.review(of: id, isBackup: publicState == .backup, peers, &pass)
@@ -62,9 +62,8 @@ extension Group {
     pass.wait(for: .turn, until: pass.now + .milliseconds(1))
   }
 
-  /// The first invariant that does not hold once all conclusions are drawn; nil when all do. A violation is logged and
-  /// fails the simulation. It is no trap: an agent that goes on still has its lease to keep it from answering beside
-  /// another master.
+  /// Describes the first invariant that is violated after an evaluation, or returns nil if all hold. A violation is
+  /// logged and fails the simulation. It does not crash the agent, since the lease still prevents a split brain.
   func violation(_ alarms: Alarms, _ context: Context) -> String? {
     if isMaster, isClaiming { return "a master asks for permits" }
     if handover?.phase == .offer, !isMaster { return "a node that is not master offers the group" }
@@ -178,7 +177,7 @@ extension Group {
     become(.fault(cause), because: .ineligible(cause), &pass)
   }
 
-  /// Changes the state, says why, and has it sent at once.
+  /// Changes the group's state, logs the transition with its reason, and tells the peers at once.
   mutating func become(_ new: State, because reason: Reason, _ pass: inout Pass) {
     let former = publicState
     damping.note(reason, wasMaster: isMaster, isMaster: new.mastership != nil, isFault: isLoss(reason, pass.context))
@@ -193,7 +192,7 @@ extension Group {
     }
     if publicState != .backup { promotion.permits.drop(&pass) }
     addresses.enter(publicState)
-    // A master notifies when the addresses are here, and a draining node when they are gone.
+    // The hook is postponed on a master until the VIPs are added, and on a draining node until they are removed.
     if publicState != .master, !delivery.keepsAddresses { notifyHook(of: publicState, &pass) }
   }
 
@@ -210,7 +209,7 @@ extension Group {
     if rank?.lacking != promotion.candidacy?.rank.lacking || lacksPrograms(pass.context) || !probes.stale.isEmpty {
       pass.tellPeers()
     }
-    // In the init state, the node already asked when it began to listen.
+    // A new candidate checks for address conflicts, except in `init`, where the check ran when listening began.
     if promotion.candidacy == nil, publicState == .backup || publicState == .fault { askForOwners(&pass) }
     // A peer that declined an optional handover may accept one that is now necessary.
     if rank == nil { peers.forgetRefusals() }
@@ -230,7 +229,7 @@ extension Group {
     )
   }
 
-  /// Begins or ends the pings of the VIPs as the facts call for.
+  /// Starts or stops pinging the VIPs, depending on whether an unheard master may be serving them.
   private mutating func reviewPing(_ pass: inout Pass) {
     guard case .native(var native) = election, pass.context.pingsVIP || native.ping != nil else { return }
     let isCandidate: Bool = promotion.candidacy != nil || isDraining || keeping.isEntitled
@@ -252,7 +251,7 @@ extension Group {
     election = .native(native)
   }
 
-  /// Tells the journal who holds the group, if that has changed.
+  /// Logs which node is the group's master, if that has changed.
   private mutating func reviewObservedMaster(_ pass: inout Pass) {
     let isWatching: Bool = publicState != .initial && !isMaster
     switch election {
@@ -275,6 +274,6 @@ extension Group {
     if !isMaster, terms.catchUp() { keepTerm(&pass) }
   }
 
-  /// Has the term kept for the next incarnation.
+  /// Saves the current term in the state file.
   func keepTerm(_ pass: inout Pass) { pass.emit(.keepTerm(group: id, terms.current)) }
 }

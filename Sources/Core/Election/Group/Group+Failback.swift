@@ -6,15 +6,16 @@ import Heartbeats
 import Settings
 
 extension Group {
-  /// When this node has been able to serve for so long that it may take the group from a lesser one; nil while it is
-  /// not able.
+  /// Returns when this node will have been eligible for long enough to preempt, given `preempt-delay` and damping. Nil
+  /// while it is ineligible.
   func provenAt(_ context: Context) -> Instant? {
     guard let candidacy = promotion.candidacy else { return nil }
     let delayed: Instant = max(candidacy.since, since) + settings.preemptDelay
     return max(delayed, dampedUntil(context) ?? delayed)
   }
 
-  /// Begins or ends this node's request for the group. Docs/Design/Election.md#preemption
+  /// Starts or withdraws this node's request that the master hand the group over to it.
+  /// Docs/Design/Election.md#preemption
   mutating func reviewPreemption(of master: Int, _ ineligibility: Ineligibility?, _ pass: inout Pass) {
     let cause: HandoverCause = delivery.rideThrough.isInvited(by: master, peers, pass.context) ? .hiccup : .preempted
     guard ineligibility == nil, let time = requestTime(to: master, for: cause, pass.context),
@@ -23,7 +24,7 @@ extension Group {
       if handover?.phase == .request { handovers.end(&pass) }
       return
     }
-    // The group may have moved since it was asked for: then the new master is asked.
+    // A pending request is replaced only if the master or the cause has changed since it was made.
     guard handover.map({ $0.phase == .request && ($0.peer != master || $0.cause != cause) }) ?? true else { return }
     handovers.begin(Handover(.request, with: master, cause: cause, pass.context), &pass)
   }
@@ -33,7 +34,7 @@ extension Group {
     guard let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
       isFitToReplace(master, context), isElectable(context), context.peers[master].isTwoWay
     else { return nil }
-    // This node could not accept the offer until it may vote.
+    // A node that has just started cannot accept an offer until it may vote, so it does not ask earlier.
     return max(earliest, quorum(context)?.muteUntil ?? earliest)
   }
 
@@ -62,7 +63,8 @@ extension Group {
     pass.tellPeers()
   }
 
-  /// Takes note of a release that this node has just accepted. A master that had to go anyway gets its failback.
+  /// Suspends failback if the release that this node has just accepted was a manual handover. Failback stays enabled if
+  /// the old master was ineligible, since it had to give up the group anyway.
   mutating func noteHandover(by release: GroupRecord, _ pass: inout Pass) {
     guard release.cause == .operator, release.state == .backup, release.reason != Reason.ineligible(.maintenance).code,
       needsLasting(pass.context)
@@ -72,7 +74,7 @@ extension Group {
 
   mutating func reviewLasting(_ pass: inout Pass) {
     guard let lasting = handovers.lasting else { return }
-    // A release that nobody accepts is no move.
+    // A release that no node has accepted does not count as a move, so the manual handover stays in effect.
     let isUnaccepted: Bool = terms.current == terms.handedOver && peers.masters(pass.context).isEmpty
     let hasMoved: Bool = !isMaster && isSucceeded(pass.context) && !isUnaccepted
     if hasMoved || lasting.priorities != priorityDigest(pass.context) || isMaster && !needsLasting(pass.context) {
@@ -80,7 +82,8 @@ extension Group {
     }
   }
 
-  /// The node to which a handover would end the one by which a master has the group; nil if it has it otherwise.
+  /// Returns the node with the highest configured rank besides the master. A handover to that node ends the suspension
+  /// of failback. Nil unless the master got the group by a manual handover.
   func endOfLasting(on master: Int, _ context: Context) -> Int? {
     guard master == context.here ? handovers.lasting != nil : peers[master].record?.lastingSince != nil else {
       return nil
@@ -89,7 +92,7 @@ extension Group {
       .max { configuredRank(of: $0, context) < configuredRank(of: $1, context) }
   }
 
-  /// Whether another node would ask for the group, now or once it is back and well.
+  /// Whether a manual handover must suspend failback, because another node would preempt now or once it has recovered.
   private func needsLasting(_ context: Context) -> Bool {
     guard case .native = election, settings.preempt, !settings.followsPrimary else { return false }
     return peers.members(of: settings, context).contains { node in
@@ -111,7 +114,7 @@ extension Group {
 
   // MARK: Damping
 
-  /// Whether a master that lets go for this reason has had a fault.
+  /// Whether giving up the group for this reason counts as a loss for failback damping.
   func isLoss(_ reason: Reason, _ context: Context) -> Bool {
     switch reason {
     case .handedOverTo(_, let cause, _), .givenUp(let cause):
@@ -121,13 +124,13 @@ extension Group {
     case .ineligible, .late, .stoodStill, .leaseExpired, .noMajority, .yieldedToSuccessor, .yieldedToRouted,
       .yieldedUnheard:
       true
-    // With VRRP, a move for a weight is a preemption.
+    // With VRRP, a master whose probes have lowered its priority loses the group by being preempted.
     case .yielded: settings.vrrp != nil && effectivePriority(context) < settings.priorities[context.here] ?? 0
     default: false
     }
   }
 
-  /// Counts a loss once another host has the group for good. A hiccup that is ridden through is none.
+  /// Counts a loss for damping once another host has the group for good. A provisional takeover does not count.
   mutating func reviewDamping(_ pass: inout Pass) {
     guard damping.isOpen, !delivery.rideThrough.awaitsReturn,
       !peers.masters(pass.context).isEmpty || election.router(at: pass.now) != nil
@@ -141,12 +144,13 @@ extension Group {
   /// Until when this node's failback is damped; nil if it is not. The wait begins anew when its rank changes.
   func dampedUntil(_ context: Context) -> Instant? {
     var row: Damping = damping.row
-    // The loss is counted at the end of this evaluation, and must not be forestalled.
+    // The latest loss is recorded only at the end of the evaluation, but must already delay the failback.
     if damping.isOpen { row.note(at: context.now) }
     guard row.time > .zero, let end = row.end, context.now < end, let candidacy = promotion.candidacy else {
       return nil
     }
-    // With VRRP, a master in trouble cannot offer the group, and of a foreign router nothing is known.
+    // With VRRP, damping applies only while a healthy Baton node is master: an unhealthy master cannot offer the group,
+    // and the health of a foreign router is unknown.
     if settings.vrrp != nil {
       guard let master = peers.incumbent(context).flatMap({ peers[$0].record }), master.isEligible, master.lacking == 0,
         master.effectivePriority >= master.priority
@@ -155,7 +159,8 @@ extension Group {
     return min(max(candidacy.rankedSince, since) + row.time, end)
   }
 
-  /// The end of the wait of a backup that would otherwise take the group, or join it; nil for any other node.
+  /// Returns when damping ends for a backup that would otherwise preempt or join an anycast group. Nil for any other
+  /// node.
   func dampedFailback(_ context: Context) -> Instant? {
     guard publicState == .backup, let end = dampedUntil(context), context.now < end else { return nil }
     guard election.hasOneMaster else { return end }

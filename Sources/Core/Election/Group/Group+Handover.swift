@@ -1,11 +1,12 @@
-// Both sides of a handover, as `Handover` draws them: the master offers the group, and takes it back should the
-// successor fail; the successor answers offers, and accepts what is released to it.
+// Both sides of the protocol that `Handover` describes. The master offers the group, and takes it back if the successor
+// fails. The successor answers offers, and accepts the release.
 
 import Base
 import Heartbeats
 
 extension Group {
-  /// Advances this node's side of a handover: its phase is answered, has failed, or is sent again. Docs/Design/Election.md#handover
+  /// Advances this node's side of a handover: handles the peer's answer or a timeout, or repeats the last message.
+  /// Docs/Design/Election.md#handover
   mutating func decideHandover(_ pass: inout Pass) -> RuleResult {
     guard let handover else { return .settled }
     switch handover.phase {
@@ -20,14 +21,15 @@ extension Group {
     return .changed
   }
 
-  /// Whether the operator's request behind a demand, or the offer behind an answer, still stands.
+  /// Whether the handover message must still be repeated, because the operator's request or the master's offer that
+  /// prompted it is still open.
   private func isStillNeeded(_ handover: Handover, _ context: Context) -> Bool {
     if handover.phase == .demand { return handovers.request != nil }
     guard peers.offerer(context) == handover.peer else { return false }
     return handover.phase == .refuse || publicState == .backup || isHolding || acceptsUnhealthy(context)
   }
 
-  /// The phase that the other side addresses to this node; nil if it addresses none.
+  /// Returns the handover phase in the peer's latest report, or nil if that report is not addressed to this node.
   private func answer(to handover: Handover, _ context: Context) -> HandoverPhase? {
     peers[handover.peer].record.flatMap { $0.handoverPeer == context.ids[context.here] ? $0.handover : nil }
   }
@@ -37,14 +39,15 @@ extension Group {
     case accepted
     /// The successor has refused, or cannot take over any more.
     case declined
-    /// The successor's latest report shows that the move would do harm, as this text says.
+    /// The successor's latest report shows that it lacks VIPs or has a `Handicap`. The text is the message for the
+    /// refusal.
     case harmful(String)
   }
 
   private func status(ofOffer offer: Handover, _ context: Context) -> OfferStatus {
     let (successor, isManual): (Int, Bool) = (offer.peer, offer.cause == .operator)
-    // The answer may be the first report since a reload. An operator's request was checked for handicaps where it was
-    // made, and may overrule them.
+    // The check is repeated because the successor's answer may be its first report since a reload. A manual handover
+    // skips the handicap check, since the node that took the command has made it and `--force` may overrule it.
     if !offer.cause.isForced, let harm = loss(on: successor, inPlaceOf: context.here, isForced: isManual, context) {
       return .harmful(harm)
     }
@@ -69,7 +72,7 @@ extension Group {
       failOffer(to: offer.peer, because: "\(pass.context.names[offer.peer]) is not ready to take over", &pass)
     case .harmful(let harm):
       failOffer(to: offer.peer, because: harm, &pass)
-      // It has refused nothing: it is asked again as soon as nothing would be lost, or the group has to move.
+      // The successor has not refused, so it may be asked again as soon as the move is harmless or necessary.
       peers[offer.peer].refusedUntil = nil
     }
     return .changed
@@ -77,7 +80,7 @@ extension Group {
 
   /// Ends a release once the successor is master, has refused or has died. Docs/Design/Election.md#handover
   private mutating func decideRelease(_ release: Handover, _ pass: inout Pass) -> RuleResult {
-    // A report with a term older than the release's refers to the offer.
+    // A report with an older term than the release answers the earlier offer, and is ignored.
     let report: GroupRecord? = peers.report(of: release.peer, pass.context).flatMap {
       $0.term >= terms.current ? $0 : nil
     }
@@ -96,7 +99,7 @@ extension Group {
     return decideRepeating(&pass)
   }
 
-  /// Sends the phase again, or gives it up at its deadline. Docs/Design/Election.md#handover
+  /// Repeats the current handover message, or gives up at the deadline. Docs/Design/Election.md#handover
   private mutating func decideRepeating(_ pass: inout Pass) -> RuleResult {
     // The handover is read again, since a hook that has just begun may have moved its deadline.
     guard let handover else { return .changed }
@@ -112,7 +115,8 @@ extension Group {
     return .settled
   }
 
-  /// Whether a live successor still has to say that it has not taken over: its report of that may be what was lost.
+  /// Whether a timed-out release must wait for the live successor to confirm that it has not taken over. The successor
+  /// may be master already, and only its report lost.
   private func needsConfirmation(ofFailed handover: Handover, _ context: Context) -> Bool {
     handover.phase == .release && !peers.hasReported(handover.peer, since: handover.deadline, context)
       && context.now < handover.deadline + timeout(context)
@@ -144,7 +148,7 @@ extension Group {
 
   // MARK: The master
 
-  /// Asks a node whether it can take over, unless many other groups move first.
+  /// Offers the group to a successor, unless the rate limit on moves makes this group wait.
   mutating func offer(to successor: Int, cause: HandoverCause, _ pass: inout Pass) -> RuleResult {
     if cause != .operator, waitForSlot(of: .handover, &pass) == .pending { return .settled }
     let timeout: Duration =
@@ -156,10 +160,10 @@ extension Group {
     return .changed
   }
 
-  /// Gives an offer up; the group stays here, unless there is another successor to be asked.
+  /// Records a failed offer. This node stays master for now, and may then ask another successor.
   mutating func failOffer(to successor: Int, because cause: String, _ pass: inout Pass) {
     abandonMove()
-    // A successor that has died meanwhile is asked anew when it is heard again.
+    // A live successor is skipped for 10 s. A dead one may be asked as soon as it is heard again.
     if pass.context.peers[successor].isAlive { peers[successor].refusedUntil = pass.now + .seconds(10) }
     pass.tellPeers()
     pass.journal(.handoverFailed(group: settings.name, to: pass.context.names[successor], cause: cause))
@@ -180,15 +184,16 @@ extension Group {
     guard peers.incumbent(context) == nil else { return false }
     return switch state {
     case .backup where isDraining: mayTakeBackDrained(context)
-    // In hold-down, the reports just read may predate this node's release.
+    // A node in hold-down does not take the group back, since the reports that it has just read may predate its
+    // release.
     case .backup: (ineligibility(context)?.allowsTakingBack ?? true) && !context.isHeldDown
     case .fault: ineligibility(context).map { mayStay(though: $0, context) } ?? false
     case .initial, .master: false
     }
   }
 
-  /// The release that no node has accepted, if all peers are unhealthy too. The last of them may have failed while it
-  /// waited for the successor, or while this node waited for a hook.
+  /// Returns this node's unaccepted release if it may take the group back because all peers are unhealthy too. The last
+  /// healthy peer may have failed while waiting for the successor, or while this node waited for a hook.
   func releaseToReclaim(though probeFailure: Ineligibility, _ context: Context) -> Handovers.UnacceptedRelease? {
     guard let release = handovers.unaccepted, release.term == terms.current, handover == nil,
       peers.incumbent(context) == nil, mayStay(though: probeFailure, context)
@@ -196,13 +201,14 @@ extension Group {
     return release
   }
 
-  /// Takes such a release back although this node is unhealthy. Docs/Design/Election.md#all-nodes-unhealthy
+  /// Takes back a group whose release no node has accepted, although this node is unhealthy.
+  /// Docs/Design/Election.md#all-nodes-unhealthy
   mutating func decideReclaiming(_ release: Handovers.UnacceptedRelease, _ pass: inout Pass) -> RuleResult {
     if promotion.permits.hook == nil {
       guard promotion.permits.pause.refusal == nil, !pass.context.isHeldDown,
         addresses.availability.fadingLink(settings, pass.context) == nil
       else { return .settled }
-      // A healthy node may have taken the group meanwhile.
+      // Fresh reports are needed first, since a healthy node may have taken the group after the release.
       if peers.lacksReport(pass.context, from: { _, peer, _ in !peer.hasSpoken(since: release.at) }) {
         peers.request.send(&pass)
         return .settled
@@ -213,8 +219,8 @@ extension Group {
 
   // MARK: The successor
 
-  /// The first release to this node that can still be accepted. One has come too late if another node is master in its
-  /// term or a later one.
+  /// Returns the first release to this node that can still be accepted. A release is stale if another node is master in
+  /// the same term or a later one.
   private func acceptableRelease(_ context: Context) -> (sender: Int, record: GroupRecord)? {
     for node in peers.indices {
       guard let record = peers.openRelease(of: node, terms, context) else { continue }
@@ -236,17 +242,17 @@ extension Group {
     return .changed
   }
 
-  /// Says that this node is ready, to a master that offers.
+  /// Answers a master's handover offer with `ready` once this node is prepared, or refuses the offer.
   mutating func answerOffers(_ pass: inout Pass) {
     guard let master = peers.offerer(pass.context), let record = peers[master].record else { return }
     if record.handover == .release, !terms.isOpen(record.term) { return refuseOffers(&pass) }
     if handover?.phase == .ready, handover?.peer == master { return }
     if !isElectable(pass.context) { return refuseOffers(&pass) }
-    // Without a vote of its own, it might wait for a majority while the VIPs are down.
+    // A node that may not vote yet delays its answer, or it might wait for a majority while the VIPs are down.
     if let quorum = quorum(pass.context), needsMajority, pass.wait(for: .vote, until: quorum.muteUntil) == .pending {
       return
     }
-    // Asked before it is said, so that the addresses are nowhere only for as long as they ever are.
+    // The `before-promote` hook runs before this node reports ready, so that it does not lengthen the outage.
     let reason: Reason = reason(ofHandoverBy: master, record, pass.context)
     guard isMaster || obtain(.hook, for: reason, &pass) == .over,
       delivery.isIdle && peers.allSatisfy({ $0.record?.drain == nil })
@@ -256,8 +262,8 @@ extension Group {
     handovers.begin(Handover(.ready, with: master, cause: record.cause, timeout: timeout, pass.context), &pass)
   }
 
-  /// Says that this node cannot take over, to a master that offers or has released. A release that was refused is never
-  /// accepted: the old master takes the group back as soon as it hears that.
+  /// Refuses a master's offer or release. A refused release is never accepted later, because the old master takes the
+  /// group back as soon as it hears of the refusal.
   mutating func refuseOffers(_ pass: inout Pass) {
     guard let master = peers.offerer(pass.context), handover?.phase != .release else { return }
     if let record = peers[master].record, record.handover == .release { terms.noteRefused(record.term) }

@@ -15,7 +15,7 @@ extension Group {
       && !peers.masters(context).contains { delivery.rideThrough.isInvited(by: $0, peers, context) }
   }
 
-  /// Brings the list up to date, and applies it to the reports of peers that cannot do so themselves.
+  /// Updates the `handover-only` list in force, and applies it to the reports of peers that do not apply it themselves.
   /// Docs/Design/Election.md#differing-lists
   mutating func reviewHandoverOnly(_ pass: inout Pass) {
     guard handovers.policy.isActive || !settings.handoverOnly.isEmpty || peers.hasHandoverOnlyRecord else { return }
@@ -36,7 +36,8 @@ extension Group {
     return handovers.policy.next(as: standing, settings, peers, context)
   }
 
-  /// Takes the list that etcd has kept, for a candidate that no peer has told of a move.
+  /// Adopts the `handover-only` list stored in etcd if it is newer, since no peer may have told this node of the last
+  /// move.
   mutating func hear(listOfArbiter text: String) {
     guard !isMaster, let own = handovers.policy.record(settings), let list = HandoverOnlyList(text: text),
       list > own.list,
@@ -46,9 +47,9 @@ extension Group {
     handovers.policy.adopt(fromArbiter: list, settings)
   }
 
-  /// Whether a listed peer gets neither offers nor votes although it reports being eligible.
+  /// Whether a `handover-only` peer is denied offers and votes although it reports being eligible.
   private func overrules(_ node: Int, _ context: Context) -> Bool {
-    // Without a quorum nothing stops its takeover, and a backup that ignored it would become a second master.
+    // Without a quorum nothing stops the peer from taking over, so a backup that ignored it would cause a split brain.
     guard HandoverOnlyPolicy.isUnaware(peers[node]), isMaster || needsMajority, peers[node].record?.drain == nil else {
       return false
     }

@@ -1,9 +1,9 @@
-// When a group runs its hooks.
+// Decides when a group runs its hooks.
 //
-// `master` and `before-promote` may move something outside of the cluster to their host, such as a cloud's address.
-// Where one of them has run on a host that did not keep the group, the master runs its `master` hook again, and so has
-// the last word. Nodes report when such a hook last ended. For a node that cannot, since it has died, is of an older
-// version or speaks only VRRP, the master goes by what it has seen.
+// The `master` and `before-promote` hooks may move an external resource to their host, such as a cloud address. If
+// either has run on a host that did not keep the group, the master reruns its `master` hook to move the resource back.
+// Nodes therefore report when such a hook last ended. If a node cannot, because it has died, runs an older version or
+// speaks only VRRP, the master relies on its own observations.
 
 import Base
 import Heartbeats
@@ -13,17 +13,17 @@ extension Group {
     hooks.notify(of: state, term: terms.current, reason: reason, settings, &pass)
   }
 
-  /// Notifies the hook that has waited for the end of a drain, since it may stop the service.
+  /// Runs the `backup` or `fault` hook once a drain has ended. The hook was postponed because it may stop the service.
   mutating func notifyPostponedHook(_ pass: inout Pass) {
     if hooks.notified == .master, !isMaster, !delivery.keepsAddresses { notifyHook(of: publicState, &pass) }
   }
 
-  /// What a hook is told of a state that has not changed.
+  /// A transition from the current state to itself, for running a hook again.
   private var standingTransition: Transition {
     Transition(from: publicState, to: publicState, term: terms.current, reason: reason)
   }
 
-  /// Notifies a hook that a reload has outdated, once all addresses are here.
+  /// Reruns the state hook if a reload has made its last run outdated, once no VIP is missing.
   mutating func notifyOutdatedHook(_ pass: inout Pass) {
     guard hooks.isOutdated, state.holding?.repairs.missing.isEmpty ?? true else { return }
     hooks.renotify(standingTransition, of: id, &pass)
@@ -31,10 +31,11 @@ extension Group {
 
   // MARK: Hooks that are waited for
 
-  /// The hook that a planned release waits for. It ends with the offer, or without one with the holding.
+  /// The `before-release` hook that a planned release waits for. It is stored with the offer, or with the `Holding`
+  /// state in VRRP and anycast groups, which have no offers.
   var releaseHook: AwaitedHook? { handover?.hook ?? state.holding?.releaseHook }
 
-  /// Runs the hook before a planned release. The wait is over when the hook has ended or timed out.
+  /// Runs the `before-release` hook. Returns `.over` once the hook has ended or timed out, or if there is none.
   mutating func prepareRelease(because reason: Reason, _ pass: inout Pass) -> Wait {
     guard let command = settings.hooks[.beforeRelease] else { return .over }
     if let hook = releaseHook { return hook.hasEnded ? .over : pass.wait(for: .releaseHook, until: hook.until) }
@@ -65,17 +66,17 @@ extension Group {
     hooks.cancel(allBut: [promotion.permits.awaitedHook, release], of: id, &pass)
   }
 
-  /// Ends a planned move. The `master` hook hears that the group stays, where another hook may have prepared for its
-  /// going, here or on the successor.
+  /// Cancels a planned move. If `before-release` here or `before-promote` on the successor may have prepared the move,
+  /// the `master` hook runs again to undo that.
   mutating func abandonMove() {
     if releaseHook != nil || handover?.phase == .offer && settings.hooks[.beforePromote] != nil { repeatMasterHook() }
     handovers.current = nil
     state.forgetPlannedRelease()
   }
 
-  // MARK: The last word
+  // MARK: Repeating the master hook
 
-  /// Has a master run its hook again, at this time or later. A master that has not run it yet is about to.
+  /// Schedules the `master` hook to run again, no earlier than `start`. Does nothing if its first run is still to come.
   mutating func repeatMasterHook(from start: Instant = Instant(nanoseconds: 0)) {
     guard settings.hooks[.master] != nil else { return }
     state.updateMastership { mastership in
@@ -87,11 +88,12 @@ extension Group {
   /// Runs the `master` hook again when that is due, and no other node is master or about to be.
   mutating func reviewMasterHook(_ pass: inout Pass) {
     guard isHolding, settings.hooks[.master] != nil else { return }
-    // With VRRP, the old master is still one for a moment after each preemption.
+    // The rerun waits while there is another master. VRRP is exempt, since masters overlap briefly in each preemption.
     if case .native = election, addresses.isContested || peers.hasMaster(besides: pass.here, pass.context) {
       return repeatMasterHook()
     }
-    // Two restarts of the service in a row could outlast the grace, so the service must be back from the first.
+    // The hook may restart the service, and two restarts in a row could outlast the probes' grace period. So the rerun
+    // waits until the service has recovered.
     guard !probes.reprieves.isActive else { return }
     guard let dueAt = state.mastership?.hookRun?.dueAt, handover?.phase != .offer, releaseHook == nil,
       pass.wait(for: .masterHook, until: dueAt) == .over
@@ -103,22 +105,24 @@ extension Group {
   /// Records that the program of `master` or `before-promote` has ended here.
   mutating func hookEnded(_ pass: inout Pass) {
     hooks.endedAt = pass.now
-    // The result of a hook that is still awaited is reported anyway.
+    // The peers must hear that the hook has ended, unless its result is still awaited and will be reported anyway.
     if !isMaster, promotion.permits.hook == nil { pass.tellPeers() }
   }
 
-  /// Takes when such a program last ended on another node.
+  /// Records when a `master` or `before-promote` hook last ended on a peer. If that was after this master's own
+  /// `master` hook began, the hook runs again.
   ///
   /// - Parameters:
-  ///   - end: By that node's clock.
-  ///   - local: The same by this node's.
+  ///   - end: The time by the peer's clock.
+  ///   - local: The same time by this node's clock.
   mutating func hear(hookEndedAt end: Instant, local: Instant, on node: Int) {
     guard election.hasOneMaster, peers[node].hookEndedAt != end else { return }
     peers[node].hookEndedAt = end
     if let run = state.mastership?.hookRun, local >= run.at { repeatMasterHook() }
   }
 
-  /// Records that a node is gone, or its agent: it will not say what became of a promotion that it had begun.
+  /// Handles the death or restart of a peer that may have been running `before-promote`. That peer will never report
+  /// the hook's end, so the master reruns its own `master` hook.
   mutating func noteLostPromotion(of node: Int, isSilent: Bool) {
     guard isMaster, election.hasOneMaster, settings.hooks[.beforePromote] != nil, let record = peers[node].record else {
       return

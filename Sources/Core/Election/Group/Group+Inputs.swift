@@ -1,5 +1,4 @@
-// The facts that a group concludes from, and how they come in: links, faults of the host, and what the other nodes say.
-// Nothing is concluded here.
+// Stores the facts that a group's evaluation reads: link states, host faults and the peers' reports. No rule runs here.
 
 import Base
 import Etcd
@@ -13,7 +12,7 @@ extension Group {
     guard isUp else { return }
     if !isMaster { election.listen(at: pass.now) }
     if publicState == .fault { addresses.forgetKernelRefusal() }
-    // Addresses that could not be removed answer again: the kernel is asked now.
+    // VIPs whose removal has failed are reachable again with the link, so the removal is retried at once.
     if case .releasing(let operation, let next, .some) = phase {
       state.enter(.releasing(operation: operation, next: next, retryAt: pass.now))
     }
@@ -33,7 +32,7 @@ extension Group {
     if !isMaster { election.listen(at: now) }
   }
 
-  /// Finds what this host can serve of a group that is new, or may have other addresses.
+  /// Determines which VIPs this host can serve, for a group that is new or has been reconfigured.
   mutating func survey(_ host: HostFaults, _ pass: inout Pass) {
     updateAvailability(&pass) { $0.setLinks(down: host.downLinks) }
     setFaults(host.addressFaults, &pass)
@@ -48,13 +47,13 @@ extension Group {
 
   // MARK: The peers
 
-  /// Stores another node's report.
+  /// Stores a peer's report on the group.
   ///
   /// - Parameters:
-  ///   - said: When it was said, as if the fastest heartbeat were on its way for no time.
-  ///   - masterSince: What it says of that, by this node's clock.
-  ///   - answering: When this node said what the other had last heard of it by then.
-  ///   - fingerprint: That of the other's configuration.
+  ///   - said: When the peer sent the report, by this node's clock, assuming that the fastest heartbeat had no delay.
+  ///   - masterSince: Since when the peer has been master, by this node's clock.
+  ///   - answering: When this node sent the latest heartbeat that the peer had received by then.
+  ///   - fingerprint: The fingerprint of the peer's configuration.
   mutating func hear(
     _ record: GroupRecord,
     from node: Int,
@@ -66,10 +65,11 @@ extension Group {
     let isNews = peers[node].note(record, said: said, answering: answering, under: fingerprint)
     guard isNews || peers.request.takesAnyReport else { return .settled }
     let former = peers[node].record
-    // It was master and has given way, or may have been out of hearing; neighbours may know its address.
+    // A peer that has just yielded or was unheard until now may have been master, so neighbours may have cached its
+    // MAC.
     let isFirst = former == nil && record.state != .master
     let yieldsNow = record.hasYielded && former?.hasYielded != true
-    // An address that it could not serve may have been on that host, put there by hand.
+    // A VIP that the peer could not serve until now may have been configured on that host by hand.
     let canServeMore = former.map { record.lacking < $0.lacking } ?? false
     if isFirst || yieldsNow || canServeMore { state.updateMastership { $0.hasRival = true } }
     if yieldsNow, case .native = election { repeatMasterHook() }
@@ -77,19 +77,19 @@ extension Group {
     return .changed
   }
 
-  /// Forgets what a peer said that is not alive any more.
+  /// Discards the report of a peer that has died.
   mutating func forget(_ node: Int, after death: PeerStatus.Death?) {
     let isSilent: Bool = if case .silence? = death { true } else { false }
     noteLostPromotion(of: node, isSilent: isSilent)
     peers[node].forget()
   }
 
-  /// Forgets what a peer said in an earlier incarnation.
+  /// Discards what a peer reported before its agent restarted.
   mutating func peerRestarted(_ node: Int) {
     noteLostPromotion(of: node, isSilent: false)
     if peers[node].mayPromoteUnheard { repeatMasterHook() }
     peers[node].restart()
-    // Its new incarnation is waited for from its beginning.
+    // The rank delay starts over, so that the restarted peer gets its full time to take over.
     state.updateBackup { $0.contest.restart() }
   }
 

@@ -7,10 +7,10 @@ import Heartbeats
 import Settings
 
 extension Group {
-  /// Whether this node's probes fail in a group that may move all the same.
+  /// Whether a probe fails on this node, in a group that is allowed to move to an unhealthy node.
   private func isUnhealthyMember(_ context: Context) -> Bool {
     guard case .probeFailing? = probes.fault, settings.movesWhileUnhealthy, terms.current > 0 else { return false }
-    // An operator takes a node out with such a file.
+    // A failing `file` probe always forbids a takeover, because operators use it to take a node out of service.
     let isFenced: Bool = health.probes.contains { probe in
       guard case .watch(.file) = probe.specification.kind else { return false }
       return probe.state == .failing && probe.specification.consequence != .ignore
@@ -21,17 +21,19 @@ extension Group {
       }
   }
 
-  /// Whether nothing but its probes forbids this node to hold such a group.
+  /// Whether only failing probes make this node ineligible, in a group that may move to an unhealthy node.
   func mayKeep(_ context: Context) -> Bool {
     isUnhealthyMember(context) && ineligibility(context, ignoringProbes: true) == nil
   }
 
-  /// What forbids this node to get the group back after a hiccup.
+  /// Returns the ineligibility that keeps this node from getting the group back after a hiccup, or nil if there is
+  /// none.
   func obstacleToReturn(_ context: Context) -> Ineligibility? {
     ineligibility(context, ignoringProbes: isUnhealthyMember(context) && !peers.hasEligibleNode(context))
   }
 
-  /// Follows this node's right to the group, at the end of an evaluation.
+  /// Updates whether this unhealthy node may take over. It may once it has seen a master keep the group while all nodes
+  /// are unhealthy.
   mutating func reviewKeeping(_ pass: inout Pass) {
     guard isUnhealthyMember(pass.context), !peers.hasEligibleNode(pass.context) else {
       return keeping.isEntitled = false
@@ -48,8 +50,8 @@ extension Group {
 
   // MARK: The master
 
-  /// The unhealthy node that gets the group from an unhealthy master: the old master after its hiccup, or else the best
-  /// one if this agent stops.
+  /// Returns the unhealthy node to which this unhealthy master hands over: the old master that is back from a hiccup,
+  /// or else the highest-ranked node if this agent is stopping.
   func unhealthySuccessor(for ineligibility: Ineligibility, _ context: Context) -> (Int, HandoverCause)? {
     guard probes.fault != nil, settings.movesWhileUnhealthy, !peers.hasEligibleNode(context) else { return nil }
     let keepers: [Int] = peers.indices.filter { peers.canKeep($0, context) }
@@ -104,8 +106,9 @@ extension Group {
     return result
   }
 
-  /// The most recent master goes first, and then the highest rank. Without entitlement, as after a start of all nodes,
-  /// only a former master resumes, and only once all nodes have said that they are unhealthy.
+  /// Whether this node is the first of the unhealthy nodes to take over: the most recent master goes first, and then
+  /// the highest rank. If this node has not seen an unhealthy master keep the group, as after a start of all nodes, it
+  /// must be a former master, and all nodes must have reported that they are unhealthy.
   private func isNextToKeep(_ context: Context) -> Bool {
     guard keeping.isEntitled || keeping.lastTerm > 0 else { return false }
     return peers.members(of: settings, context).allSatisfy { node in

@@ -1,18 +1,19 @@
-// A master holds the addresses until it has a reason to let go, and lets go in the gentlest way that the reason allows:
-// by a handover when a successor can be asked, at once when the addresses cannot answer here anyway.
+// A master holds the VIPs until it has a reason to give them up. It hands them over if a successor can be asked, and
+// releases them at once if this host cannot serve them anyway.
 
 import Base
 import Heartbeats
 
 extension Group {
-  /// Applies a master's rules, by how far the kernel is with its addresses. Docs/Design/Election.md#states
+  /// Applies a master's rules, depending on whether the VIPs are being added, held or removed.
+  /// Docs/Design/Election.md#states
   mutating func decideMaster(_ phase: Mastership.Phase, _ pass: inout Pass) -> RuleResult {
     if decideAdvertising(&pass) == .changed { return .changed }
     switch phase {
     case .acquiring: return decideYielding(&pass) == .changed ? .changed : decideSilentKernel(&pass)
     case .releasing(_, let next, let retryAt):
       if let retryAt, pass.wait(for: .removalRetry, until: retryAt) == .over { release(next: next, &pass) }
-      // In a handover the master serves until the addresses are gone, unless another node has come to serve meanwhile.
+      // In a handover the master serves until the VIPs are removed, so it may still have to yield to another master.
       if case .handOver = next { return decideYielding(&pass) }
       return decideSilentKernel(&pass)
     case .holding(let holding):
@@ -32,7 +33,7 @@ extension Group {
   private mutating func decideRepairing(_ repairs: Repairs, _ pass: inout Pass) -> RuleResult {
     guard let retryAt = repairs.retryAt, pass.wait(for: .repair, until: retryAt) == .over else { return .settled }
     state.updateHolding { $0.repairs.retryAt = nil }
-    // A new configuration may not name them any more.
+    // A reload may have removed some of the missing VIPs from the group.
     let absent: [VirtualAddress] = servable.filter(repairs.missing.contains)
     if !absent.isEmpty { add(absent, &pass) }
     return .changed
@@ -60,7 +61,7 @@ extension Group {
     state.updateHolding { $0.announcements = Announcements(from: context.now, wanted) }
   }
 
-  /// Lets go because the agent was late for longer than its lease: a backup may hold the group by now.
+  /// Releases the group because the lease has ended, so that a backup may have taken over already.
   mutating func stepDown(because reason: Reason, _ pass: inout Pass) {
     if delivery.canSuspendDrain(settings) {
       delivery.suspendDrain(&pass)
@@ -73,7 +74,7 @@ extension Group {
     release(next: .backup(reason, hasYielded: false), &pass)
   }
 
-  /// Lets go because the kernel refuses the lease, without which nothing can be answered for here.
+  /// Releases the group because the kernel refuses the lease, without which this host cannot serve the VIPs.
   mutating func leaseRefused(_ cause: String, _ pass: inout Pass) {
     endDrain(.aborted(cause), &pass)
     guard needsLease else { return }
@@ -82,9 +83,10 @@ extension Group {
     release(next: .fault(.addressFailure(cause)), &pass)
   }
 
-  // MARK: Reasons to let go
+  // MARK: Reasons to give up the group
 
-  /// Lets go, hands over or stays, as this node's ineligibility calls for. Docs/Design/Election.md#rank-and-eligibility
+  /// Decides whether the master releases the group, hands it over or keeps it, depending on its eligibility.
+  /// Docs/Design/Election.md#rank-and-eligibility
   private mutating func decideLettingGo(_ pass: inout Pass) -> RuleResult {
     let ineligibility: Ineligibility? = ineligibility(pass.context)
     if let ineligibility, ineligibility.isImmediate || isDemoted {
@@ -116,10 +118,12 @@ extension Group {
     }
   }
 
-  /// Hands the group over, keeps it or releases it, since this node may not hold it. Docs/Design/Election.md#moves-for-a-probe
+  /// Decides whether an ineligible master hands the group over, keeps it or releases it.
+  /// Docs/Design/Election.md#moves-for-a-probe
   private mutating func decideLeaving(for ineligibility: Ineligibility, _ pass: inout Pass) -> RuleResult {
     if let successor = urgentSuccessor(pass.context) {
-      // The failure is shared, so this node's service may be back by the time that the successor's is.
+      // The successor's service is down too, so this node probes again before a move: its own service may recover as
+      // soon.
       if ineligibility.isOfProbe, peers.isRestarting(successor) { probes.recheck.hasWaited = true }
       if case .probeFailing = ineligibility, needsRecheck(before: successor, pass.context),
         recheck(.failure, before: successor, &pass) == .pending
@@ -138,7 +142,7 @@ extension Group {
       stay(though: ineligibility, &pass)
       return .settled
     }
-    // Bypassing `fall` gains nothing where no other node could take over.
+    // If no other node could take over, the master keeps the group until the probe has failed `fall` times.
     if ineligibility.isOfProbe, awaitsFall, !peers.hasEligibleNode(pass.context) { return .settled }
     release(next: .fault(ineligibility), &pass)
     return .changed
@@ -148,8 +152,9 @@ extension Group {
     probes.culprit.map { $0.judgement.awaitsFall && !$0.specification.kind.asksRole } ?? false
   }
 
-  /// Whether the failure may be one that the successor shares, or one that is about to end here too. A crash moves the
-  /// group at once, unless there was no successor then, or the successor's service is down too.
+  /// Whether both nodes must probe again before the move, since the successor may share the failure or it may be about
+  /// to end. A crash of the service moves the group at once, unless there was no successor at that time or the
+  /// successor's service is down too.
   private func needsRecheck(before successor: Int, _ context: Context) -> Bool {
     guard let probe = probes.culprit, !probe.specification.kind.asksRole, context.peers[successor].knowsSharedFailures,
       settings.whenAllFail == .keep || awaitsFall
@@ -172,7 +177,7 @@ extension Group {
       }
   }
 
-  /// Goes on serving, and reports the ineligibility in spite of which it does.
+  /// Keeps the group although this master is ineligible, and logs and reports the cause.
   private mutating func stay(though ineligibility: Ineligibility, _ pass: inout Pass) {
     guard case .master(let mastership) = state, mastership.keptThough != ineligibility else { return }
     if mastership.keptThough == nil { pass.journal(.kept(group: settings.name, though: ineligibility)) }
@@ -181,7 +186,8 @@ extension Group {
     pass.tellPeers()
   }
 
-  /// Has both nodes probe afresh. The wait is over once the results confirm that the successor is healthier.
+  /// Makes this node and the successor run their probes again. Returns `.over` once the results confirm that the
+  /// successor is healthier.
   private mutating func recheck(_ occasion: Recheck.Occasion, before successor: Int, _ pass: inout Pass) -> Wait {
     probes.recheck.prepareMove(of: id, for: occasion, to: successor, health, peers, &pass)
   }
@@ -199,7 +205,8 @@ extension Group {
   /// Docs/Design/Election.md#preemption
   private mutating func decidePlannedMove(_ pass: inout Pass) -> RuleResult {
     if decideLaterPrimary(&pass) == .changed { return .changed }
-    // Of two that claim to be primary, the other one is likely a former primary that has come back.
+    // Ranks never move a group that follows a primary database: a second primary is probably a stale one that has
+    // returned.
     let followsRanks: Bool =
       pass.wait(for: .session, until: delivery.bgpSessions.graceEnds) == .over && !settings.followsPrimary
       && !delivery.rideThrough.isProvisional
@@ -216,10 +223,11 @@ extension Group {
     return decideBetterSuccessor(&pass)
   }
 
-  /// The move that a node asks for, for itself or for its operator; nil if there is none, or it may not be made.
+  /// Returns the move that a peer requests, for itself or on behalf of the operator. Nil if it requests none, or the
+  /// move is not allowed.
   private func move(requestedBy node: Int, followsRanks: Bool, _ context: Context) -> RequestedMove? {
     guard let phase = peers[node].record?.handover, phase == .request || phase == .demand,
-      // A request from an earlier term is settled, even if its end was not heard.
+      // A request from an earlier term is obsolete, even if the peer's withdrawal was never received.
       let record = peers.report(of: node, context), record.term >= terms.current
     else { return nil }
     if phase == .demand {
@@ -243,7 +251,8 @@ extension Group {
     return RequestedMove(successor: node, cause: cause, needsRecheck: rank.lacking >= own.lacking)
   }
 
-  /// A backup asks for the group whenever it outranks the master, also if only a fault of the master brought that about.
+  /// Returns the real cause of a move that a backup has requested. A backup asks whenever it outranks the master, which
+  /// may be due to a fault of the master and not to the configured priorities.
   private func causeOfFailback(to node: Int, _ rank: Rank, _ context: Context) -> HandoverCause {
     if isBetterRouted(node, context) { return .unrouted }
     if rank.lacking < lacking(context) { return .coverage }
@@ -254,7 +263,8 @@ extension Group {
     return Rank(priority: rank.priority, address: rank.address) > healthy ? .preempted : .degraded
   }
 
-  /// Whether a node has lost fewer points than this one. Otherwise a move there would only be a failback.
+  /// Whether failing probes have cost the node less priority than they have cost this one. If not, a move to that node
+  /// would be a plain failback.
   private func isHealthier(_ node: Int, _ context: Context) -> Bool {
     peers[node].record.map { $0.lostPoints < lostPoints(context) } ?? false
   }
@@ -279,7 +289,7 @@ extension Group {
     return offer(to: node, cause: .degraded, &pass)
   }
 
-  /// The best successor that would lose nothing, if it ranks higher than this node.
+  /// Returns the best successor that would serve the group without any loss, if it outranks this node.
   private func equalSuccessor(above own: Rank, _ context: Context) -> (node: Int, rank: Rank)? {
     guard let node = equalSuccessor(context), let rank = peers.eligibleRank(of: node, context), rank > own else {
       return nil
@@ -293,7 +303,7 @@ extension Group {
     if let (node, rank) = equalSuccessor(above: own, context) {
       return rank.outranks(master: own) && isHealthier(node, context) ? node : nil
     }
-    // Only a failing probe is worth the VIPs that a successor's configuration lacks, or its handicap.
+    // A failing probe justifies a successor that lacks some VIPs in its configuration or has a `Handicap`.
     guard let node = peers.bestSuccessor(context), let rank = peers.eligibleRank(of: node, context),
       rank.lacking <= own.lacking, rank.missingBGPSessions <= own.missingBGPSessions,
       (rank.priority, rank.address) > (own.priority, own.address), isHealthier(node, context)

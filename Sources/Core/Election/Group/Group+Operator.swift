@@ -1,9 +1,10 @@
-// A handover that an operator asks for, on any node, and its answer.
+// Handles `baton handover`, which the operator may run on any node.
 
 import Base
 
 extension Group {
-  /// Begins a handover, or says why not. Without a target the best successor is taken; on a backup, this node.
+  /// Begins a manual handover, or answers with a refusal. Without a target, a master picks the best successor, and a
+  /// backup picks itself.
   mutating func operatorHandover(id request: UInt64, to target: Int?, isForced: Bool = false, _ pass: inout Pass) {
     if let refusal = refusal(of: target, isForced: isForced, pass.context) {
       return pass.emit(.answer(request: request, .refused(refusal)))
@@ -31,8 +32,8 @@ extension Group {
     evaluate(&pass)
   }
 
-  /// Declares a node's database the true primary, and moves the group there. Without a target that is this node.
-  /// Where there is no primary to choose, it only overrules a handicap.
+  /// Handles `baton handover --force`: declares the target's database the true primary, and moves the group there. The
+  /// target defaults to this node. In a group without a single primary, forcing only overrules a `Handicap`.
   mutating func forcedHandover(id request: UInt64, to target: Int?, _ pass: inout Pass) {
     guard primary.isActive, primary.role != .writer, case .native = election else {
       return operatorHandover(id: request, to: target, isForced: true, &pass)
@@ -46,7 +47,7 @@ extension Group {
     handovers.accept(OperatorRequest(id: request, target: target, deadline: deadline, isForced: true))
     peers[target].refusedUntil = nil
     pass.tellPeers()
-    // A master offers the group once it has heard of the new tenure.
+    // A master makes no offer yet: it does so once the target reports that its database is the forced primary.
     guard !isMaster else { return }
     var demand = Handover(.demand, with: target, cause: .operator, pass.context)
     demand.deadline = deadline
@@ -58,7 +59,7 @@ extension Group {
     equalSuccessor(context) ?? peers.bestHandoverOnlySuccessor(context) ?? peers.bestSuccessor(context)
   }
 
-  /// Why no handover can be begun just now.
+  /// The refusal message if another handover or a change of master is in progress, and nil otherwise.
   private var busyRefusal: String? {
     let busy: String = "a handover of \(settings.name) is already in progress; try again when it has finished"
     if handovers.request != nil { return busy }
@@ -102,7 +103,8 @@ extension Group {
     return inability(of: target, inPlaceOf: master, isForced: isForced, context)
   }
 
-  /// A group without a master can be given only to a node that waits for that. Any other takes it by itself, or cannot.
+  /// Returns why a manual handover of a group without a master is refused, or nil if it is allowed. Only a
+  /// `handover-only` node can be the target, since any other node takes over by itself if it can.
   private func refusalWithoutMaster(of target: Int, _ context: Context) -> String? {
     let name: String = settings.name
     if let refusal = refusalOfFormerPrimary(target, context) { return refusal }
@@ -114,12 +116,12 @@ extension Group {
     }
     if let obstacle = obstacle(to: target, context) { return obstacle }
     if let refusal = refusalForBGPSessions(of: target, context) { return refusal }
-    // Voters know better than their last reports: a witness notices a death late.
+    // With a quorum the vote decides, since a report of a master may be stale: a witness notices a death late.
     if needsMajority, isElectable(context) { return nil }
     return evidenceOfMaster(context).map { "\(context.names[target]) cannot take \(name) over: \($0)" }
   }
 
-  /// Without a master, the target is compared with the other nodes that could take the group.
+  /// Returns a refusal if the group has no master and another candidate has better BGP sessions than the target.
   private func refusalForBGPSessions(of target: Int, _ context: Context) -> String? {
     let routed: Reachability = reachability(of: target, context)
     let better: Int? = peers.indices.first {
@@ -174,7 +176,7 @@ extension Group {
     return "\(name) is not eligible for \(settings.name)\(why); `baton status \(settings.name)` on \(name) says more"
   }
 
-  /// Answers the operator when the wanted master is there, or time is up.
+  /// Answers the operator's handover request once the target is master, or the request has timed out.
   mutating func reviewRequest(_ pass: inout Pass) {
     guard let request = handovers.request else { return }
     switch election {
@@ -183,7 +185,7 @@ extension Group {
       let isDone: Bool =
         request.target == pass.here
         ? isHolding : !isMaster && peers.report(of: request.target, pass.context)?.state == .master
-      // A target that is master already has to hear of the request first.
+      // A forced handover is complete only once the target has heard of it, even if the target is master already.
       let isHeard: Bool =
         !request.isForced || request.target == pass.here
         || peers.hasReported(
@@ -195,7 +197,7 @@ extension Group {
         handovers.answer(.done(master: target), &pass)
       } else if pass.wait(for: .request, until: request.deadline) == .over {
         let time: String = (Handovers.requestTimeout + settings.hookTimeout).readable
-        // The master's addresses may have been heard only since the request.
+        // The check for missing VIPs is repeated, since the master's list may have arrived only after the request.
         let loss: String? = peers.incumbent(pass.context).flatMap {
           self.loss(on: request.target, inPlaceOf: $0, isForced: true, pass.context)
         }

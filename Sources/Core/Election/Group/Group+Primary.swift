@@ -6,7 +6,7 @@ import Health
 import Heartbeats
 
 extension Group {
-  /// Brings the role and the mark up to date, before anything is concluded from them.
+  /// Updates the role of this node's database and whether it is superseded. This must run before the election's rules.
   mutating func reviewRole(_ pass: inout Pass) {
     primary.review(id, in: settings.name, isHolding: isHolding, health, peers, &pass)
     guard primary.isActive else { return }
@@ -16,8 +16,8 @@ extension Group {
     }
   }
 
-  /// What follows once the state has settled: the alarm of two primaries, quick probes, and refusals while there is no
-  /// master.
+  /// Runs after the state has settled. It reports multiple primaries, probes faster after a change of role, and refuses
+  /// clients' connections while the group has no master.
   mutating func reviewPrimaries(_ pass: inout Pass) {
     guard primary.isActive else { return primary.conflict = PrimaryConflict() }
     let roles: [RoleRecord.Role] = primary.roles(peers, pass.context)
@@ -38,13 +38,15 @@ extension Group {
     primary.refusal.review(isMaster: isHolder, isUnhealthy: isUnhealthy, hasMaster: hasMaster, settings, &pass)
   }
 
-  /// Whether this master's server has said that it is a replica, so that no handover is waited for.
+  /// Whether this master's database has become a replica, so that the group is released without a handover.
   var isDemoted: Bool { primary.role == .replica && probes.fault != nil && settings.whenAllFail == .drop }
 
-  /// Offers the group to a primary that may take it from a serving one. Docs/Design/Primaries.md#promotions
+  /// Offers the group to a node whose database was promoted later, if the evidence justifies moving a serving master.
+  /// Docs/Design/Primaries.md#promotions
   ///
   /// Only Redis proves that the other server replicated from this very one, and only Sentinel promotes before it
-  /// demotes. A primary that has had the VIPs takes them too: this node got them only because it had not heard of it.
+  /// demotes. A later primary that has already had the VIPs gets them too: this node took them only because it had not
+  /// heard of that primary.
   mutating func decideLaterPrimary(_ pass: inout Pass) -> RuleResult {
     guard primary.supersededBy != nil else { return .settled }
     for node in peers.indices where primary.yields(to: node, peers, pass.context) {
@@ -57,7 +59,7 @@ extension Group {
 
   // MARK: The operator
 
-  /// Why a handover to a node needs `--force`; nil when it does not.
+  /// Returns the refusal for a handover to a node whose database is superseded, which needs `--force`. Nil otherwise.
   func refusalOfFormerPrimary(_ node: Int, _ context: Context) -> String? {
     let role: RoleRecord? = node == context.here ? primary.record(to: nil) : peers.report(of: node, context)?.role
     guard role?.supersededBy != nil else { return nil }
@@ -84,7 +86,7 @@ extension Group {
     return nil
   }
 
-  /// Declares this node's server the true primary, unless something else would keep the group from it.
+  /// Declares this node's database the true primary, unless the node is ineligible for some other reason.
   mutating func forcePrimary(_ pass: inout Pass) {
     guard primary.role == .primary, primary.isContested(peers, pass.context), obstacleBesidesMark(pass.context) == nil
     else {

@@ -1,10 +1,11 @@
-// The one way to become master: every election asks for its permits here, and takes the group once it has them all.
+// The only way to become master. Every election protocol obtains its permits here (quorum, pre-vote and
+// `before-promote`), and takes the group once it has them all.
 
 import Base
 import Settings
 
 extension Group {
-  /// Whether this node is about to take the group, and has the peers leave it alone.
+  /// Whether this node is about to take the group, and asks its peers not to take it.
   var isClaiming: Bool { promotion.permits.isClaiming }
 
   /// Whether another node's claim takes precedence: the first claimant wins, or the higher-ranked if both claim.
@@ -19,10 +20,10 @@ extension Group {
     return !isClaiming || rank > ownRank(context)
   }
 
-  /// Becomes master once all permits are there: the kernel gets the addresses, and the peers hear of it at once.
+  /// Becomes master once all permits are granted: adds the VIPs and tells the peers at once.
   ///
   /// - Parameters:
-  ///   - start: When the predecessors by handover became master; nil without a handover.
+  ///   - start: In a handover, when the first master in the unbroken chain of handovers began to serve. Otherwise nil.
   ///   - oldMaster: The node that has lost the group, in a takeover.
   mutating func promote(
     term: UInt64,
@@ -33,14 +34,14 @@ extension Group {
     _ pass: inout Pass
   ) -> RuleResult {
     for permit in [.majority(term)] + needed where obtain(permit, for: reason, &pass) == .pending { return .settled }
-    // A node in maintenance takes back what its successor dropped, in spite of an earlier refusal.
+    // Earlier refusals are cleared, since a node in maintenance can get here in spite of them when its successor fails.
     promotion.permits.forgetRefusals()
     delivery.takeBack(settings.name, &pass)
     if let missing = addresses.missing {
       pass.journal(.addressesDropped(group: settings.name, missing, node: pass.context.names[pass.here]))
     }
     terms.take(term)
-    // A stand-in that has to leave passes its role on.
+    // If a provisional master is forced to hand over, its successor is provisional too.
     let mayStandIn: Bool =
       if case .handedOverBy(_, let cause, _) = reason {
         cause.isForced && delivery.rideThrough.hasSeenStandIn(at: pass.now)
@@ -51,13 +52,14 @@ extension Group {
     delivery.rideThrough.notePromotion(because: reason, settings, &pass)
     keepTerm(&pass)
     var mastership = Mastership(since: start ?? pass.now, phase: .acquiring(operation: operation))
-    // After a drain the hooks here know of no change, but the successor's has run.
+    // After a drain, the `master` hook must be rerun: no other state hook has run here, but the successor's has run
+    // there.
     if hooks.notified == .master { mastership.hookRun = MasterHookRun(at: pass.now, dueAt: pass.now) }
     become(.master(mastership), because: reason, &pass)
     return .changed
   }
 
-  /// Asks for a permit if that has not been done. The wait is over once it is granted.
+  /// Requests a permit to become master, unless it is already requested. Returns `.over` once it is granted.
   mutating func obtain(_ permit: Permit, for reason: Reason, _ pass: inout Pass) -> Wait {
     switch permit {
     case .majority(let term): obtainMajority(in: term, &pass)
@@ -66,8 +68,9 @@ extension Group {
     }
   }
 
-  /// A node that answers a pre-vote and is not master then will not become one before the pre-vote is settled. Of a
-  /// node that does not hear this one any report must do.
+  /// Asks the given nodes for their pre-vote, and returns `.over` once all have answered. A node that answers and is
+  /// not master will not take over until the pre-vote is settled. If a node cannot hear this one, any report counts as
+  /// its answer.
   private mutating func obtainPreVote(of better: Set<Int>, _ pass: inout Pass) -> Wait {
     guard !better.isEmpty else { return .over }
     let start: Instant = promotion.permits.askPeers(since: pass.now, &pass)
@@ -89,13 +92,14 @@ extension Group {
     return .pending
   }
 
-  /// Counts the timeout of `before-promote` as a refusal, and ends the pause after one. Docs/Design/Election.md#rank-and-eligibility
+  /// Treats a timeout of `before-promote` as a refusal, and ends the backoff after a refusal when it is due.
+  /// Docs/Design/Election.md#rank-and-eligibility
   mutating func decidePromotionHook(_ pass: inout Pass) -> RuleResult {
     let isAlone: Bool = promotion.permits.pause.refusal != nil && isAlone(pass.context)
     return promotion.permits.expireHook(isAlone: isAlone, settings, &pass)
   }
 
-  /// Waits until the group may be asked for, taken or offered, if other groups go first.
+  /// Applies the rate limit on moves. Returns `.pending` while this group has to wait for other groups to move first.
   mutating func waitForSlot(of move: Pacer.Move, _ pass: inout Pass) -> Wait {
     guard needsMajority || pass.context.pacing > .zero else { return .over }
     return promotion.waitForSlot(of: move, settings.safety, &pass)
@@ -108,11 +112,11 @@ extension Group {
   /// Nil unless the group has `safety: quorum`.
   func quorum(_ context: Context) -> QuorumContext? { settings.safety == .quorum ? context.quorum : nil }
 
-  /// Whether enough voters are heard for this node to be master. Asking without them would only keep votes from others.
+  /// Whether enough voters are heard for this node to become master. Without them, a request for votes would only keep
+  /// those votes from other candidates.
   func hearsMajority(_ context: Context) -> Bool { !needsMajority || context.quorum?.hearsMajority(context) ?? true }
 
-  /// Whether this node could be master now, as far as that is for others to say: voters, and the arbiter where it is
-  /// needed.
+  /// Whether a quorum, if one is needed, is within reach: enough voters are heard, including the arbiter if necessary.
   func isElectable(_ context: Context) -> Bool {
     hearsMajority(context) && !(needsMajority && context.quorum?.lacksArbiter(context) ?? false)
   }
@@ -122,7 +126,7 @@ extension Group {
     voting.cast(as: role, settings.safety, &peers, &pass)
   }
 
-  /// Asks for the arbiter's vote, and goes on asking.
+  /// Requests the arbiter's vote. The request stays active until the vote is released.
   mutating func askArbiter(in term: UInt64, _ pass: inout Pass) {
     let request: UInt64 = voting.arbiterVote?.claim ?? pass.nextOperation()
     voting.askArbiter(request, in: term)
@@ -131,7 +135,7 @@ extension Group {
   /// Asks the voters until a majority lets this node have the group. Docs/Design/Quorum.md#votes-and-the-quorum-lease
   private mutating func obtainMajority(in term: UInt64, _ pass: inout Pass) -> Wait {
     guard let quorum = quorum(pass.context), needsMajority else {
-      // There are no votes to leave to others any more.
+      // The group needs no majority, so any backoff after a split vote ends.
       if promotion.permits.endWithdrawal() { pass.tellPeers() }
       return .over
     }
@@ -143,7 +147,7 @@ extension Group {
     if readySince == nil, pass.wait(for: .vote, until: promotion.permits.withdrawnUntil) == .pending {
       return .pending
     }
-    // A group that is handed over has waited for its slot on the old master.
+    // Only a takeover waits for the rate limit on moves here. In a handover, the old master has already waited for it.
     if promotion.permits.askedAt == nil, peers.offerer(pass.context) == nil,
       waitForSlot(of: .takeover, &pass) == .pending
     {
@@ -152,10 +156,10 @@ extension Group {
     promotion.permits.endWithdrawal()
     let start: Instant = promotion.permits.askPeers(since: readySince ?? pass.now, &pass)
     reviewVote(&pass)
-    // A distant voter's vote is old when it arrives. The answers that renew it must be on their way by then.
+    // A distant voter's vote is already old when it arrives, so the next request is sent without waiting for it.
     if quorum.voteTiming.isDistant { peers.request.send(&pass) }
-    // The node that has this one's vote may have given its own to this one. A node that has just started has none to
-    // give yet.
+    // This node has voted for another candidate, which may have voted for this one, so it backs off to break the tie. A
+    // node that has just started has no vote to give yet.
     if let holder = voting.promisedTo, holder != pass.here {
       withdraw(requestOf: start, &pass)
       return .pending
@@ -169,8 +173,8 @@ extension Group {
     return .pending
   }
 
-  /// Gives the votes back after a detection time without a majority, since they may be split. Each node withdraws for a
-  /// time of its own length, and the first one to return gets them all.
+  /// Returns the votes after a detection time without a majority, since the vote may be split. Each node backs off for
+  /// a different time, so the first to try again gets all votes.
   private mutating func withdraw(requestOf start: Instant, _ pass: inout Pass) {
     let detection: Duration = pass.context.timing.detectionTime()
     if handover?.phase == .ready || pass.wait(for: .vote, until: start + detection) == .pending { return }

@@ -5,7 +5,7 @@ import Settings
 import VRRP
 
 extension Group {
-  /// Applies new settings: addresses that are new are added, and ones that are gone removed, in place.
+  /// Applies reloaded settings. New VIPs are added and dropped VIPs are removed without a change of master.
   mutating func reconfigure(
     _ new: GroupSettings,
     formerPositions: [Int?],
@@ -30,10 +30,11 @@ extension Group {
     delivery.reconfigure(id, from: old, to: new, &pass)
     if DeliveryState.needsAnnouncing(from: old.delivery, to: new.delivery) { announceAnew(pass.context) }
     if ElectionProtocol.differs(old, new) { changeProtocol(host, &pass) }
-    // The master keeps serving, and needs a majority once all voters know that they are asked.
+    // After a change of `safety` the master keeps serving, and needs a majority only once all nodes report that they
+    // vote.
     if old.safety != new.safety { voting.activation = .incomplete }
     if hooks.reconfigure(from: old, to: new) { notifyOutdatedHook(&pass) }
-    // The causes of pauses may be gone.
+    // The new settings may have fixed what the kernel refused, so the backoff is cleared.
     if new != old, publicState == .fault { addresses.forgetKernelRefusal() }
     if new.hooks[.beforePromote] != old.hooks[.beforePromote] {
       promotion.permits.forgetRefusals()
@@ -41,12 +42,12 @@ extension Group {
     }
   }
 
-  /// Goes on under another name. Operations begun under the old name are not awaited: their end would be reported to a
-  /// group that is gone.
+  /// Renames the group. Operations begun under the old name are no longer awaited, since their results would be
+  /// addressed to a group that is gone.
   ///
   /// - Parameters:
-  ///   - isCopy: Whether the group goes on besides, and this is a part of it.
-  ///   - term: The highest term known of a group of the new name, which there may have been before.
+  ///   - isCopy: Whether this group was split off from another, which continues to exist.
+  ///   - term: The highest known term of any earlier group with the new name.
   mutating func rename(to new: GroupSettings, isCopy: Bool, term: UInt64, _ pass: inout Pass) {
     if isCopy {
       handovers.disownRequest()
@@ -74,9 +75,9 @@ extension Group {
     keepTerm(&pass)
   }
 
-  /// Ends the group, which is not configured any more.
+  /// Shuts down a group that a reload has removed from the configuration.
   ///
-  /// - Returns: The operation that removes its addresses.
+  /// - Returns: The number of the operation that removes its VIPs.
   mutating func dissolve(sparing staying: Set<VirtualAddress>, _ pass: inout Pass) -> UInt64 {
     handovers.answer(.refused("the configuration has changed, and the group was removed"), &pass)
     delivery.abandonDrain(of: id, settings, sparing: staying, &pass)
@@ -92,21 +93,21 @@ extension Group {
     return operation
   }
 
-  /// Updates the nodes' positions. A handover with a removed node fails.
+  /// Updates the stored node indices after a reload. A handover with a removed node fails.
   private mutating func movePeers(_ pass: inout Pass, to position: (Int) -> Int?) {
     if let handover, position(handover.peer) == nil { abandonMove() }
     if case .releasing(let operation, .handOver(let peer, let cause), let retryAt) = phase {
       let next: Mastership.AfterRelease =
         position(peer).map { .handOver(to: $0, cause: cause) } ?? .backup(.noMaster, hasYielded: false)
       state.enter(.releasing(operation: operation, next: next, retryAt: retryAt))
-      // The operation that is under way would keep the addresses.
+      // The successor is gone, and the pending drain would keep the VIPs, so they are removed instead.
       if delivery.keepsAddresses, position(peer) == nil { release(next: next, &pass) }
     }
     handovers.movePeers(to: position, &pass)
     voting.movePeers(to: position)
   }
 
-  /// Follows a configuration with another protocol, or other settings of it.
+  /// Switches to another election protocol, or to new settings of the same one, after a reload.
   private mutating func changeProtocol(_ host: HostFaults, _ pass: inout Pass) {
     let former: ElectionProtocol = election
     election = ElectionProtocol(settings, observed: former.observed)
@@ -115,7 +116,7 @@ extension Group {
       if needsLease { $0.router.becomeMaster(at: pass.now) }
     }
     if case (.vrrp, .vrrp) = (former, election) { return }
-    // The other masters that anycast leaves behind are no split brain.
+    // After a switch from anycast, several masters are expected, so they are not logged as a split brain.
     if case .anycast = former { state.updateMastership { ($0.hasRival, $0.hasMetRival) = (true, true) } }
     if case .native(var native) = former { native.stopPinging(id, &pass) }
     handovers.answer(.refused("the configuration has changed, and the group has another protocol"), &pass)
@@ -134,7 +135,7 @@ extension Group {
     case .acquiring: state.enter(.acquiring(operation: acquire(&pass)))
     case .holding(let holding):
       state.updateHolding { $0.repairs.missing.formIntersection(wanted) }
-      // An answer that was on its way to the old name is asked for again.
+      // After a rename, missing VIPs are added again, since the pending result is addressed to the old name.
       let missing = old.name == settings.name ? [] : holding.repairs.missing
       let added = servable.filter { !former.contains($0) || missing.contains($0) }
       if !added.isEmpty { add(added, &pass) }

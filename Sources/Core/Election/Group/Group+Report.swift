@@ -4,7 +4,8 @@ import Base
 import Heartbeats
 
 extension Group {
-  /// What this node reports to another one; nil for what it reports to everybody.
+  /// Builds the group's record for a heartbeat to `node`. With a nil `node`, the fields for a specific peer are left
+  /// out.
   package func record(_ context: Context, to node: Int? = nil) -> GroupRecord {
     let base = settings.priorities[context.here] ?? 0
     let ineligibility = ineligibility(context)
@@ -51,7 +52,7 @@ extension Group {
     if damping.isActive, let end = dampedFailback(context) {
       record.dampedSeconds = UInt16(clamping: (end - context.now + .milliseconds(999)).components.seconds)
     }
-    // No closure: it would copy the whole group, for each of thousands.
+    // This avoids `node.map`, whose closure would copy the whole group, and there can be thousands of groups.
     if let node {
       record.hearsClaim = peers[node].record?.isClaiming ?? false
       if isStandIn(node, context) {
@@ -68,12 +69,13 @@ extension Group {
     return record
   }
 
-  /// The report of each node by its position, this node's included; nil for a node that is silent.
+  /// Returns each node's report by node index, including this node's own. The entry of a silent node is nil.
   func records(_ context: Context) -> [GroupRecord?] {
     peers.indices.map { $0 == context.here ? record(context) : peers.report(of: $0, context) }
   }
 
-  /// What is said of a group that this node has no more: it takes no part.
+  /// Returns the final record of a group that was removed from the configuration, which says that this node takes no
+  /// part.
   consuming func lastRecord(_ context: Context) -> GroupRecord {
     settings.priorities[context.here] = nil
     (state, handovers.current, promotion.permits) = (.fault(.notParticipating), nil, Permits())
@@ -125,7 +127,7 @@ extension Group {
     )
   }
 
-  /// What the other members lack of the master's VIPs, by their positions.
+  /// Returns the master's VIPs that each other member's configuration lacks, by node index.
   private func missingAddresses(of master: Int, _ context: Context) -> [Int: MissingAddresses] {
     var missing: [Int: MissingAddresses] = [:]
     for node in peers.indices where node != master && settings.priorities[node] != nil {
@@ -137,9 +139,9 @@ extension Group {
     return missing
   }
 
-  /// The nodes that would preempt but for a manual handover.
+  /// Returns the nodes that would preempt if a manual handover had not suspended failback.
   ///
-  /// - Parameter master: Nil for a router that is no node.
+  /// - Parameter master: Nil if the master is a VRRP router outside the cluster.
   private func heldFailbacks(from master: Int?, _ context: Context) -> [Int] {
     let rank = { (node: Int) -> Rank? in
       node == context.here ? ownRank(context) : peers[node].record.map { Rank($0, address: context.addresses[node]) }
@@ -154,7 +156,7 @@ extension Group {
     }
   }
 
-  /// Whether the group is on its way to another node or from there.
+  /// Whether the group is being moved to or from this node.
   var isMoving: Bool {
     switch phase {
     case .acquiring, .releasing: true
@@ -166,10 +168,10 @@ extension Group {
 
   // MARK: Votes
 
-  /// What the peers' reports say of whether all voters know that they are asked; nil when they say nothing new.
+  /// The next step in enabling the quorum, by whether all peers report that they vote. Nil if nothing changes.
   var nextActivation: QuorumActivation? { voting.nextActivation(peers, isDefault: settings.isSafetyDefault) }
 
-  /// The voters that grant the group to this node, whose position is `here`.
+  /// Returns the voters that vote for this node in this group. `here` is this node's index.
   func support(of here: Int) -> Support { voting.support(of: here, peers) }
 
 }

@@ -11,11 +11,11 @@ extension Group {
   /// Whether the group has moved from this node for good.
   func isSucceeded(_ context: Context) -> Bool {
     guard delivery.rideThrough.awaitsReturn else { return !wasLastMaster || !peers.servingMasters(context).isEmpty }
-    // Another master has come and gone while this node's agent was away.
+    // The move is also final if another master has come and gone while this node's agent was down.
     return resumption.isUninvited && !wasLastMaster && !peers.knowsOtherMaster(among: Array(peers.indices), context)
   }
 
-  /// This master lets go through no decision of its own.
+  /// Records that this master is losing the group involuntarily, so that it may resume ahead of the other nodes.
   mutating func noteInterruption(_ pass: inout Pass) {
     resumption.isRelapse = resumption.resumedAt.map { pass.now - $0 < Resumption.probation } ?? false
     (resumption.isInterrupted, resumption.wasKeeping) = (true, state.mastership?.keptThough != nil)
@@ -51,7 +51,7 @@ extension Group {
     return state.mastership.map { $0.keptThough == nil ? .serving : .keeping }
   }
 
-  /// The term in which this node was master, if it goes before every rank now or in a moment; nil otherwise.
+  /// Returns the term in which this node was master, if it may resume ahead of all ranks now or shortly. Nil otherwise.
   func precedence(_ context: Context) -> UInt64? {
     guard resumption.isInterrupted || resumption.isChosen && wasLastMaster, !needsLease, case .native = election,
       !resumption.isRelapse || probes.fault != nil || context.isInMaintenance, peers.incumbent(context) == nil,
@@ -68,7 +68,8 @@ extension Group {
     resumption.isInterrupted && precedence(context) != nil && obstacleToResuming(context) == nil
   }
 
-  /// The last master is forbidden only what would have ended its mastership anyway.
+  /// Returns the ineligibility that keeps the last master from resuming. While no peer is eligible, only a cause that
+  /// would have ended its mastership anyway counts.
   private func obstacleToResuming(_ context: Context) -> Ineligibility? {
     guard resumption.isInterrupted, wasLastMaster, !peers.hasEligibleNode(context) else {
       return ineligibility(context)
@@ -79,8 +80,8 @@ extension Group {
     return ineligibility(plain, ignoringProbes: mayStay(though: fault, context))
   }
 
-  /// The end of the wait for a live node that goes first; nil if there is none. One that has stood in for another
-  /// comes after that one, which has the older connections.
+  /// Returns how long to wait for a live former master that resumes ahead of this node, or nil if there is none. A
+  /// provisional master resumes only after the master that it replaced, which has the older connections.
   func resumerEnds(_ context: Context) -> Instant? {
     let own: (Int, UInt64) = precedence(context).map { (delivery.rideThrough.awaitsReturn ? 1 : 0, $0) } ?? (0, 0)
     return peers.indices.compactMap { node -> Instant? in

@@ -1,15 +1,15 @@
-// Two masters of one group, after a partition or a pause: one of them yields, and the other sees to it that terms and
-// neighbours agree.
+// Resolves a split brain after a partition or a pause. One master yields, and the other raises its term and announces
+// the VIPs again.
 //
-// Both must reach the same verdict. So either the criterion is the same on both sides, such as ranks, or the better one
-// of the two decides alone and the other one waits for what it says.
+// Both must reach the same decision. So either both apply the same criterion, such as rank, or the better master
+// decides alone and the other waits for its report.
 
 import Base
 
 extension Group {
   private enum Verdict {
     case stays
-    /// This node stays for now, and the question is asked again at this time.
+    /// This node stays master for now, and the two masters are compared again at `until`.
     case waits(for: Alarm, until: Instant)
     case yields(Reason)
   }
@@ -17,10 +17,10 @@ extension Group {
   /// Yields to another master that has the better claim, even while the kernel is still adding the VIPs here.
   /// Docs/Design/Election.md#split-brain
   mutating func decideYielding(_ pass: inout Pass) -> RuleResult {
-    // Virtual routers settle that among themselves.
+    // Only the native election is handled here: VRRP resolves a split brain by advertisements, and anycast has none.
     guard case .native = election else { return .settled }
     for rival in peers.servingMasters(pass.context) {
-      // The report of an earlier master may have been queued while this agent was away. Its next one shows if it holds.
+      // A report from an older term may have been queued while this agent was stalled, so the next report is awaited.
       if peers[rival].record?.term ?? 0 < terms.current, !peers[rival].hasSpoken(since: since) {
         peers.request.takesAnyReport = true
         continue
@@ -52,14 +52,16 @@ extension Group {
     return .changed
   }
 
-  /// Whether a node stands in for this master, and will yield once it hears that this one has never lost its lease.
+  /// Whether the node has taken over provisionally from this master, and will yield once it hears that this master
+  /// never lost its lease.
   func isStandIn(_ node: Int, _ context: Context) -> Bool {
     (isHolding || isAcquiring) && context.peers[node].isAlive && context.peers[node].knowsIncumbency
       && peers.standsInForThisNode(node, context)
       && !delivery.rideThrough.standsIn(for: context.ids[node])
   }
 
-  /// Whether a stand-in yields by a handover, so that its connections are drained. Two masters wait for no hook.
+  /// Whether this provisional master yields by a handover, so that its connections are drained. It does not if
+  /// `before-` hooks are configured, since they would prolong the split brain.
   private func drainsBack(to master: Int, _ context: Context) -> Bool {
     if let handover { return handover.phase == .offer && handover.peer == master }
     return isHolding && settings.delivery.link?.drain != nil && settings.hookTimeout == .zero
@@ -70,7 +72,7 @@ extension Group {
   /// Docs/Design/Election.md#split-brain
   mutating func decideAfterSplitBrain(_ pass: inout Pass) -> RuleResult {
     for rival in peers.masters(pass.context) {
-      // A stand-in is about to yield.
+      // This node is a provisional master that is about to yield to the old one, so it must not raise its term.
       if peers[rival].record?.servesOn != nil { return .settled }
       if peers.offerer(pass.context) == rival, handover == nil, isStandIn(rival, pass.context) { answerOffers(&pass) }
     }
@@ -78,12 +80,13 @@ extension Group {
     // The winner's term must stand above every term that anybody held, even if that was only heard of while this node
     // was adding the addresses.
     if terms.ofMasters >= terms.current { raiseTerm(above: terms.ofMasters, &pass) }
-    // A peer remembers a term that this node does not, such as one from before its memory was lost. But a term from
-    // another master that lives, and is cut off from this one alone, is left to that one: the two would outbid each
-    // other, and take turns with the neighbours.
+    // A peer may remember a higher term, for example after this node lost its state file. The term of a live master
+    // that only this node cannot hear is left out: the two masters would keep outbidding each other and redirecting the
+    // neighbours.
     let highest: UInt64 = peers.highestOrphanedTerm(pass.context)
     if highest > terms.current { raiseTerm(above: highest, &pass) }
-    // A master that may yet yield would draw clients away from their connections, so it waits until it is alone.
+    // The VIPs are announced only once no other master is left. A master that may still yield would draw clients away
+    // from their connections.
     guard state.mastership?.hasRival == true, !addresses.isContested,
       !peers.knowsOtherMaster(of: settings, pass.context)
     else { return terms.current == former ? .settled : .changed }
@@ -95,17 +98,17 @@ extension Group {
   private mutating func noteRival(_ rival: Int, _ pass: inout Pass) {
     guard state.mastership?.hasMetRival == false else { return }
     state.updateMastership { ($0.hasRival, $0.hasMetRival) = (true, true) }
-    // It may be waiting for what this node says now.
+    // The other master may be waiting for this node's report to decide which of them yields.
     pass.tellPeers()
     guard peers[rival].record?.isAnycast != true else { return }
     pass.journal(.rivalSeen(group: settings.name, node: pass.context.names[rival]))
   }
 
-  /// Compares the two masters by what clients need most: working heartbeats, the later primary, and BGP sessions.
+  /// Decides which of two masters yields, first by working heartbeats, then by the later primary, then by BGP sessions.
   private func verdict(against rival: Int, _ context: Context) -> Verdict {
     let name: String = context.names[rival]
-    // A rival that does not hear us can never learn that it should yield, so we do; but not on the first heartbeat,
-    // for after a partition each side's first ones were written before it heard the other.
+    // A rival that does not hear this node can never learn that it should yield, so this node yields. It waits one
+    // detection time, because after a partition each side sends its first heartbeats before it has heard the other.
     if let oneWaySince = context.peers[rival].oneWaySince {
       let end: Instant = oneWaySince + context.timing.detectionTime()
       return context.now < end ? .waits(for: .oneWayRival, until: end) : .yields(.yieldedUnheard(node: name))
@@ -127,8 +130,8 @@ extension Group {
     peers[node].record?.displaced?.node == context.ids[context.here]
   }
 
-  /// Compares two masters that serve equally well by ride-through, manual handovers, rank and seniority. Nil if this
-  /// node stays.
+  /// Returns why this node yields to a rival that serves equally well, or nil if it stays master. The criteria are
+  /// ride-through, manual handovers, rank and time served.
   private func reasonToYield(to rival: Int, _ context: Context) -> Reason? {
     let name: String = context.names[rival]
     let isDisplaced: Bool = isDisplaced(by: rival, context)
@@ -140,7 +143,8 @@ extension Group {
     if standsIn, !peers.standsInForThisNode(rival, context) {
       return peers[rival].record?.servesOn == nil ? nil : .yieldedToOldMaster(node: name)
     }
-    // A barred master yields. So does any beside an earlier release's stand-in, which hands the group back.
+    // A master that is barred for its crashes yields to its successor. So does any master whose provisional successor
+    // runs an older release, since that successor then hands the group back.
     if isDisplaced != (delivery.rideThrough.displaced?.node == context.ids[rival]) {
       return isDisplaced ? .yieldedToSuccessor(node: name) : nil
     }
@@ -153,7 +157,7 @@ extension Group {
     return hasServedLonger(rival, context) ? .yieldedToIncumbent(node: name) : nil
   }
 
-  /// Whether another master is the better one: it may hold the group and this one may not, or it ranks higher.
+  /// Whether the rival is the better master: it alone is eligible, or both are equal in that and it ranks higher.
   private func isPreferred(_ rival: Int, _ context: Context) -> Bool {
     guard let record = peers[rival].record else { return false }
     let isAble = ineligibility(context) == nil
@@ -163,14 +167,15 @@ extension Group {
 
   // MARK: Seniority
 
-  /// Whether a better master is about to decide who has served longer: it says so as long as it may yield.
+  /// Whether this node waits for a higher-ranked rival to decide which of them has served longer. The rival reports
+  /// `masterSince` for as long as it may still yield.
   private func isJudged(by rival: Int, _ context: Context) -> Bool {
     guard let record = peers[rival].record, record.isEligible == (ineligibility(context) == nil) else { return false }
     return record.masterSince != nil && isPreferred(rival, context)
   }
 
-  /// Whether another master, which is not better but may hold the group as well, has served for longer than this one. A
-  /// little longer does not count: hosts that start together take a group at about the same time.
+  /// Whether an equally eligible rival has been master for longer than this node. A lead of less than a detection time
+  /// does not count, since hosts that start together take a group at about the same time.
   private func hasServedLonger(_ rival: Int, _ context: Context) -> Bool {
     guard settings.keepsMaster, case .master(let mastership) = state, let record = peers[rival].record,
       record.isEligible == (ineligibility(context) == nil), record.masterSince != nil,
@@ -179,8 +184,8 @@ extension Group {
     return start + context.timing.detectionTime() < mastership.since
   }
 
-  /// Since when this master has served, if it lets that decide, and it is not decided yet with the node that it speaks
-  /// to.
+  /// Returns the `masterSince` time to report to a peer. Nil if time served does not decide a split brain in this
+  /// group, or if this master has already decided to stay against that peer.
   func serviceBegan(towards node: Int?, _ context: Context) -> Instant? {
     guard settings.keepsMaster, case .master(let mastership) = state else { return nil }
     if let node, context.peers[node].isAlive, peers[node].record?.state == .master, !isPreferred(node, context),

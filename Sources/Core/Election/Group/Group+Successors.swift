@@ -1,10 +1,10 @@
-// Which node may get the group in a planned move, and what such a move would lose.
+// Chooses the successor for a planned move, and determines what the move would lose.
 
 import Base
 import Heartbeats
 
 extension Group {
-  /// The best successor for a move that nothing forces: no address is given up for it.
+  /// Returns the best successor for an optional move. It must be able to serve every VIP that this node serves.
   func equalSuccessor(_ context: Context) -> Int? {
     peers.bestSuccessor(context) { !isLessAble($0, context) && isLossless($0, context) && !peers.isRestarting($0) }
   }
@@ -16,7 +16,8 @@ extension Group {
       ?? peers.bestSuccessor(context, where: isFit) ?? peers.bestSuccessor(context)
   }
 
-  /// The best node on which the probes run that do not run here. It must be no worse in any other respect.
+  /// Returns the best node that passes the probes which cannot be run on this host, and is no worse in any other
+  /// respect.
   func successorForStaleProbe(_ context: Context) -> Int? {
     guard !probes.stale.isEmpty else { return nil }
     return peers.bestSuccessor(context) { node in
@@ -26,12 +27,12 @@ extension Group {
     }
   }
 
-  /// Whether a planned move may go from here to a node.
+  /// Whether the node's configuration has all of this node's VIPs, and the node has no `Handicap` that this one lacks.
   func isLossless(_ node: Int, _ context: Context) -> Bool {
     missingAddresses(on: node, context) == nil && handicap(of: node, beside: context.here, context) == nil
   }
 
-  /// The harm that a planned move would do, as a refusal; nil when it would do none.
+  /// Returns a refusal message if a planned move would lose VIPs or go to a node with a `Handicap`, and nil otherwise.
   ///
   /// - Parameter isForced: Whether a handicap is accepted.
   func loss(on node: Int, inPlaceOf master: Int, isForced: Bool, _ context: Context) -> String? {
@@ -43,7 +44,7 @@ extension Group {
       ?? handicap?.refusal(toMove: settings.name, to: context.names[node])
   }
 
-  /// Either node may be this one.
+  /// Returns the failure of a provider or a program that `node` has and `master` does not. Either may be this node.
   func handicap(of node: Int, beside master: Int, _ context: Context) -> Handicap? {
     let failures = { (node: Int) -> HookSet in
       (node == context.here ? context.host.failedHooks[id] : peers[node].record?.failedHooks) ?? HookSet()
@@ -58,7 +59,7 @@ extension Group {
       && handicap(of: context.here, beside: master, context) == nil && (probes.stale.isEmpty || !ranksLast(context))
   }
 
-  /// The VIPs of this node that another one's configuration lacks.
+  /// Returns the VIPs of this node that the other node's configuration lacks, or nil if it lacks none.
   func missingAddresses(on node: Int, _ context: Context) -> MissingAddresses? {
     peers.missingAddresses(on: node, of: context.here, settings)
   }
@@ -75,7 +76,8 @@ extension Group {
       node == context.here ? self.lacking(context) : Int(peers[node].record?.lacking ?? 0)
     }
     let excess: Int = lacking(node) - lacking(master ?? context.here)
-    // Writes belong on the primary, even if some routers do not reach it.
+    // BGP sessions are ignored in a group that follows a primary: writes belong there even if some routers cannot reach
+    // it.
     guard excess == 0, !settings.followsPrimary else { return excess > 0 }
     return reachability(of: node, context).bgpSessions?.isBehind(reachability(of: master, context).bgpSessions) == true
   }

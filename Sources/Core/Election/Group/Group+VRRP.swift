@@ -1,9 +1,9 @@
-// A group whose master VRRP elects, among this host and routers that may be no nodes of the cluster. What a group does
-// with its addresses, probes and hooks is the same. Only the election differs: `VirtualRouter` says when a backup has
-// waited for long enough, and who outranks a master.
+// A group whose master is elected by VRRP, among this host and routers that need not be nodes of the cluster. VIPs,
+// probes and hooks work as in any group. Only the election differs: `VirtualRouter` says when a backup has waited for
+// long enough, and who outranks a master.
 //
-// VRRP knows no handover and no answer. A master that gives up removes the addresses, says so, and another router takes
-// them.
+// VRRP has no handover and no acknowledgement. A master that resigns removes the VIPs and advertises priority 0, and
+// another router takes over.
 
 import Base
 import Heartbeats
@@ -11,9 +11,9 @@ import Settings
 import VRRP
 
 extension Group {
-  /// The advertised priority. In maintenance, or without some of the addresses, it serves only if no better router
-  /// does. A master that is about to give up for that keeps its priority, so that no router takes the group while
-  /// `before-release` runs.
+  /// Returns the VRRP priority to advertise. It is lowered in maintenance or while some VIPs are unavailable, so that
+  /// this host serves only as a last resort. A master that is about to resign for such a cause keeps its priority, so
+  /// that no router takes over while `before-release` runs.
   private func routerPriority(_ context: Context) -> Int {
     let priority: Int = max(effectivePriority(context), 1)
     if isHolding, case .master(let mastership) = state, mastership.keptThough == nil { return priority }
@@ -21,10 +21,10 @@ extension Group {
     return addresses.availability.lacking == 0 ? priority : min(priority, Self.lackingPriority)
   }
 
-  /// The highest priority that a host advertises while it lacks addresses.
+  /// The highest VRRP priority that a host advertises while it cannot serve all VIPs.
   private static let lackingPriority = 2
 
-  /// Takes what another router advertises.
+  /// Handles a VRRP advertisement from another router.
   mutating func hear(_ advertisement: Advertisement, from source: IPAddress, to own: IPAddress, _ pass: inout Pass) {
     let (priority, preempts) = (routerPriority(pass.context), mayPreempt(pass.context))
     let meaning: VirtualRouter.Meaning?? = election.updateVRRP {
@@ -32,19 +32,20 @@ extension Group {
     }
     // Advertisements that a lower-priority master sent before it heard this one may still arrive.
     guard meaning == .rival, case .master(let mastership) = state, pass.now - since >= Timing.echo else { return }
-    // The neighbours have heard from it as well.
+    // The other master has announced the VIPs too, so the neighbours' caches must be corrected.
     announceAnew(pass.context)
-    // It has given way when it advertises no more.
+    // The hook is rerun after two advertisement intervals, by when the other master should have yielded.
     repeatMasterHook(from: pass.now + advertisement.interval * 2)
     guard !mastership.hasRival else { return }
     state.updateMastership { $0.hasRival = true }
     pass.journal(.rivalSeen(group: settings.name, node: pass.context.members.name(ofRouter: source)))
   }
 
-  /// Whether this host would take over from a lesser master.
+  /// Whether this host would preempt a VRRP master with a lower priority.
   private func mayPreempt(_ context: Context) -> Bool {
     guard settings.preempt, !handovers.isPreemptionHeld, ineligibility(context) == nil else { return false }
-    // Under VRRP, preemption is also how a master gives way whose probes have lowered its priority.
+    // A node that is unfit for a failback still preempts a master whose probes have lowered its priority, since VRRP
+    // has no other way to move the group.
     if let node = peers.incumbent(context), !isFitToReplace(node, context), let master = peers[node].record,
       master.effectivePriority >= master.priority
     {
@@ -66,7 +67,7 @@ extension Group {
     if let master = peers.incumbent(pass.context) {
       addresses.missing = peers.missingAddresses(on: pass.here, of: master, settings)
     }
-    // An offer can only come from a node that elects without VRRP.
+    // A VRRP group has no handovers, so an offer can only come from a node that is configured for the native election.
     refuseOffers(&pass)
     guard ineligibility == nil || ineligibility == .maintenance, case .vrrp(let vrrp) = election,
       let end = vrrp.router.masterDownAt(priority: routerPriority(pass.context)),
@@ -76,7 +77,8 @@ extension Group {
       promotion.permits.drop(&pass)
       return .settled
     }
-    // A node that is master and does not advertise elects without VRRP: one of the two has another configuration.
+    // A peer that reports being master but sends no advertisements is configured without VRRP, and must not be
+    // displaced.
     if case .silence = cause, peers.incumbent(pass.context) != nil {
       election.listen(at: pass.now)
       return .changed
@@ -92,7 +94,8 @@ extension Group {
 
   // MARK: Master
 
-  /// Advertises, or lets go because a better router does. Docs/Design/Election.md#vrrp
+  /// Sends a VRRP advertisement when one is due, or releases the group if a better router is master.
+  /// Docs/Design/Election.md#vrrp
   mutating func decideAdvertising(_ pass: inout Pass) -> RuleResult {
     guard case .vrrp(var vrrp) = election, needsLease else { return .settled }
     guard vrrp.isMaster else {
@@ -106,7 +109,8 @@ extension Group {
     return .settled
   }
 
-  /// Lets go of the group beside a better master, or when this node may not hold it. Docs/Design/Election.md#vrrp
+  /// Releases a VRRP group if a higher-ranked node is master too, or if this node is ineligible.
+  /// Docs/Design/Election.md#vrrp
   mutating func decideResigning(_ pass: inout Pass) -> RuleResult {
     if let rival = betterNode(pass.context) {
       election.listen(at: pass.now)
@@ -163,12 +167,12 @@ extension Group {
     return rank.lacking == 0 && rank.priority > Self.lackingPriority && !wouldLoseAddresses(context)
   }
 
-  /// Whether the node that VRRP would elect next lacks some of the VIPs, or has a handicap.
+  /// Whether the node that VRRP would elect next lacks some VIPs in its configuration, or has a `Handicap`.
   private func wouldLoseAddresses(_ context: Context) -> Bool {
     peers.bestSuccessor(context).map { !isLossless($0, context) } ?? false
   }
 
-  /// Lets go and becomes a backup once `before-release` has run.
+  /// Releases the group and becomes a backup once `before-release` has run.
   private mutating func resign(for cause: HandoverCause, _ pass: inout Pass) -> RuleResult {
     guard prepareRelease(because: .givenUp(cause), &pass) == .over else { return .settled }
     release(next: .backup(.givenUp(cause), hasYielded: false), &pass)
@@ -176,7 +180,7 @@ extension Group {
     return .changed
   }
 
-  /// A node that is master as well, and the better one. It may elect without VRRP.
+  /// Returns a higher-ranked peer that also reports being master. That peer may be configured without VRRP.
   private func betterNode(_ context: Context) -> Int? {
     peers.indices.first { node in
       guard context.peers[node].isTwoWay, let record = peers[node].record, record.state == .master else { return false }

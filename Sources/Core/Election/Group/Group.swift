@@ -1,10 +1,11 @@
-// One group of virtual addresses on one node: its state and its election.
+// One group of VIPs on one node: its state and its election.
 //
-// The machine works by facts: inputs only change facts (what peers say, probes, links, completions), and `evaluate`
-// looks at all of them and draws the conclusions, again and again until none is left. So it does not matter in which
-// order facts arrive, a timer that fires early or twice concludes nothing, and each rule stands in one place.
-// The parts own their data and the rules that concern only them. The files `Group+…` have the changes of state, which
-// concern several. Docs/Design/Election.md describes the rules, and Pass.swift how their functions are named.
+// Inputs only change facts, such as the peers' reports, probe verdicts, link states and the results of effects.
+// `evaluate` then applies the rules to all facts until nothing changes. So the order in which facts arrive does not
+// matter, a timer that fires early or twice is harmless, and each rule is written in one place. Each part of the group
+// owns its data and the rules that concern only that part. The files `Group+…` have the changes of state, which concern
+// several parts.
+// Docs/Design/Election.md describes the rules, and Pass.swift how their functions are named.
 
 import Base
 import Health
@@ -15,7 +16,7 @@ import Settings
 package struct Group: Hashable, Codable, Sendable {
   package internal(set) var id: WireID
   @Boxed package internal(set) var settings: GroupSettings
-  /// Where the group stands, why, and since when.
+  /// The group's current state. `reason` and `since` say why and when it was entered.
   package internal(set) var state: State
   package internal(set) var reason: Reason = .started
   package internal(set) var since: Instant
@@ -33,7 +34,7 @@ package struct Group: Hashable, Codable, Sendable {
   var damping = FailbackDamping()
   var hooks = HookLedger()
   var delivery = DeliveryState()
-  /// `withPass` lends these two to a `Pass`, and takes them back.
+  /// The group's timers. `withPass` copies them and `operations` into a `Pass`, and stores them back afterwards.
   package private(set) var alarms = Alarms()
   private var operations = Operations()
 
@@ -61,7 +62,7 @@ package struct Group: Hashable, Codable, Sendable {
     resumption.noteKill(ofLastMaster: wasLastMaster)
   }
 
-  /// Runs one pass over the group. Its effects are appended to the outbox.
+  /// Calls `body` with a `Pass` for this group, and appends the resulting effects to the outbox.
   mutating func withPass<Result>(
     _ context: Context,
     _ outbox: inout Outbox,
@@ -78,7 +79,8 @@ package struct Group: Hashable, Codable, Sendable {
   /// Whether this node has the group by a manual handover.
   package var isChosen: Bool { handovers.lasting != nil }
 
-  /// How long a failback to this node waits after its recent losses, or one from it after the other's crashes.
+  /// Returns how long a failback is delayed: to this node after its recent losses, or from it to an old master that has
+  /// crashed too often.
   package func dampingTime(at now: Instant) -> Duration {
     delivery.rideThrough.displaced?.isBarred == true ? CrashLimit.window : damping.time(at: now)
   }
@@ -94,7 +96,7 @@ package struct Group: Hashable, Codable, Sendable {
 
   package var servable: [VirtualAddress] { addresses.availability.servable(settings) }
 
-  /// The state as others see it.
+  /// The state without its associated data, as peers and operators see it.
   package var publicState: GroupState {
     switch state {
     case .initial: .initial
@@ -104,20 +106,20 @@ package struct Group: Hashable, Codable, Sendable {
     }
   }
 
-  /// Nil unless this node is master.
+  /// Whether the master is adding, holding or removing the VIPs. Nil unless this node is master.
   package var phase: Mastership.Phase? {
     if case .master(let mastership) = state { mastership.phase } else { nil }
   }
 
-  /// Whether addresses of an earlier incarnation may still be here.
+  /// Whether VIPs that the previous agent left behind may still be on this host.
   var isCleaning: Bool {
     if case .initial(_, .some) = state { true } else { false }
   }
 
-  /// Whether this node answers for the addresses, or may.
+  /// Whether this node is master, which includes the time in which it adds or removes the VIPs.
   package var isMaster: Bool { publicState == .master }
 
-  /// Whether the addresses are answered for here, or are about to be, so that they need a lease.
+  /// Whether this host serves the VIPs or is about to, and so needs a lease.
   package var needsLease: Bool {
     switch phase {
     case .acquiring, .holding, .releasing(_, next: .handOver, _): true
@@ -127,7 +129,7 @@ package struct Group: Hashable, Codable, Sendable {
 
   package var isDraining: Bool { delivery.isDraining }
 
-  /// The addresses that are here for a drain.
+  /// The VIPs that this host keeps only so that their open connections can finish.
   package var drained: [VirtualAddress] {
     guard let drain = delivery.runningDrain, drain.isUnderLease else { return [] }
     return drain.kept.filter { addresses.availability.gaps[$0] == nil }
@@ -135,7 +137,7 @@ package struct Group: Hashable, Codable, Sendable {
 
   var opensGateEarly: Bool { isAcquiring && delivery.opensGateEarly(settings.delivery) }
 
-  /// Whether anything of the group is served here that ends with the lease.
+  /// Whether this host serves or drains the group's VIPs, which must stop when the lease ends.
   var isUnderLease: Bool { needsLease || delivery.runningDrain?.isUnderLease == true }
 
   /// Whether the kernel is adding the addresses.
@@ -143,15 +145,15 @@ package struct Group: Hashable, Codable, Sendable {
     if case .acquiring = phase { true } else { false }
   }
 
-  /// Whether the addresses are here.
+  /// Whether this node is master and has finished adding the VIPs.
   package var isHolding: Bool {
     if case .holding = phase { true } else { false }
   }
 
-  /// Until when this node leaves the group alone, since its kernel or a hook refused it; nil when neither has.
+  /// The end of the backoff after a refusal by the kernel or by `before-promote`. Nil if neither has refused.
   package var sparedUntil: Instant? { [addresses.pause, promotion.permits.pause].compactMap(\.refusal?.until).max() }
 
-  /// What forbids this node to hold the group; nil when nothing does.
+  /// Returns the first cause that makes this node ineligible for the group, or nil if it is eligible.
   package func ineligibility(_ context: Context, ignoringMark: Bool = false, ignoringProbes: Bool = false)
     -> Ineligibility?
   {
@@ -177,14 +179,15 @@ package struct Group: Hashable, Codable, Sendable {
     return awaitsOperator(context) ? .awaitsOperator : nil
   }
 
-  /// What would forbid this node to hold the group if it were neither stopping, in maintenance nor waiting for the operator.
+  /// Returns why this node is ineligible, disregarding a stop, maintenance and `handover-only`.
   func unfitness(_ context: Context) -> Ineligibility? {
     var plain: Context = context
     (plain.isLeaving, plain.isInMaintenance) = (false, false)
     return ineligibility(plain).flatMap { $0 == .awaitsOperator ? nil : $0 }
   }
 
-  /// Whether this node would take the group now for the sake of its connections, even while stopping or in maintenance.
+  /// Whether this draining node would take the group back to save its connections, even while stopping or in
+  /// maintenance.
   func mayTakeBackDrained(_ context: Context) -> Bool { isDraining && unfitness(context) == nil }
 
   func drainRules(_ context: Context) -> DrainRules {
@@ -203,7 +206,7 @@ package struct Group: Hashable, Codable, Sendable {
     )
   }
 
-  /// Nil for a group without `drain`, whose own moves need none of these facts.
+  /// Returns the `DrainRules`, or nil for a group without `drain`, which does not need them for its own moves.
   func drainRulesIfConfigured(_ context: Context) -> DrainRules? {
     settings.delivery.drainOrOverlap == nil ? nil : drainRules(context)
   }
@@ -216,11 +219,11 @@ package struct Group: Hashable, Codable, Sendable {
     return delivery.bgpSessions.reachability(of: own, isSuccessor: !isMaster && election.hasOneMaster, context)
   }
 
-  /// How many of the addresses clients could not reach here.
+  /// Returns how many VIPs clients could not reach on this host, because they are unavailable or have no BGP route.
   func lacking(_ context: Context) -> Int { addresses.availability.lacking + reachability(context).unrouted }
 
-  /// A backup whose programs cannot run ranks last, through its priority, which peers of every release compare. If
-  /// all nodes have that fault, the configured order stands.
+  /// Returns the priority after the probes' weights. A backup whose programs cannot run gets priority 1, so that peers
+  /// of every release rank it last. If all nodes have that fault, the configured order stands.
   func effectivePriority(_ context: Context) -> Int {
     let priority: Int = probes.health.effectivePriority(base: settings.priorities[context.here] ?? 0)
     return ranksLast(context) ? 1 : priority
@@ -246,7 +249,7 @@ package struct Group: Hashable, Codable, Sendable {
     )
   }
 
-  /// Whether no other host holds the group or could, so that a pause here is an outage.
+  /// Whether no other host holds the group or could take it, so that a backoff on this node means an outage.
   func isAlone(_ context: Context) -> Bool {
     election.router(at: context.now) == nil
       && peers.liveMembers(of: settings, context).allSatisfy { node in

@@ -10,19 +10,19 @@ package struct Backup: Hashable, Codable, Sendable {
   let successor: String?
   /// Whether this node became a backup by giving way to another master.
   let hasYielded: Bool
-  /// Since when so many voters have been heard that this node could be master; nil before anybody has looked.
+  /// Since when this node has heard enough voters to become master. Nil if it does not, or has not checked yet.
   var electableSince: Instant?
-  /// Until when others are waited for at most while there is no master. It is never brought forward: a shorter interval
-  /// would end the waiting of two nodes at once.
+  /// The time at which a backup without a master stops waiting for other nodes. It never moves earlier, because a
+  /// shorter heartbeat interval would then end the waits of two nodes at once.
   var timeoutEnds: Instant?
-  /// The better nodes that are waited for while there is no master.
+  /// The higher-ranked nodes that this backup waits for while there is no master.
   var contest = Contest()
 
   init(successor: String? = nil, hasYielded: Bool = false) {
     (self.successor, self.hasYielded) = (successor, hasYielded)
   }
 
-  /// Whether the other nodes have had their time, and are no longer waited for.
+  /// Whether the timeout for other nodes to take over has expired, so that this backup no longer waits for them.
   func isOverdue(at now: Instant) -> Bool { timeoutEnds.map { $0 <= now } ?? false }
 }
 
@@ -30,13 +30,14 @@ package struct Mastership: Hashable, Codable, Sendable {
   package internal(set) var phase: Phase
   /// When this node became master, or its predecessors did in an unbroken chain of handovers.
   let since: Instant
-  /// Since when the kernel's answer has been waited for; nil before anybody has looked.
+  /// Since when this master has waited for the kernel to add or remove the VIPs. Nil until the first check in this
+  /// phase.
   var waitsSince: Instant?
-  /// Another node is master as well, or may have been: once none is, the addresses are announced anew.
+  /// Whether another node is or may have been master too. If so, the VIPs are announced again once no rival is left.
   var hasRival = false
-  /// Whether that node has been heard as master, and the journal knows.
+  /// Whether a rival master has actually been heard, and the split brain has been logged.
   var hasMetRival = false
-  /// The last run of the `master` hook; nil until the addresses have been here.
+  /// The last run of the `master` hook. Nil until the VIPs have been added.
   var hookRun: MasterHookRun?
   /// The ineligibility despite which the group stays here, since no live node is eligible.
   package internal(set) var keptThough: Ineligibility?
@@ -46,9 +47,9 @@ package struct Mastership: Hashable, Codable, Sendable {
   package enum Phase: Hashable, Codable, Sendable {
     /// The kernel is adding the addresses.
     case acquiring(operation: UInt64)
-    /// The addresses are here.
+    /// The VIPs are configured on this host.
     case holding(Holding)
-    /// The kernel is removing the addresses; after a failure it is asked again at this time.
+    /// The kernel is removing the VIPs. After a failure, the removal is retried at `retryAt`.
     case releasing(operation: UInt64, next: AfterRelease, retryAt: Instant?)
   }
 
@@ -57,7 +58,7 @@ package struct Mastership: Hashable, Codable, Sendable {
     var reminders = Reminders()
     var repairs = Repairs()
     var conflicts = ConflictLog()
-    /// With VRRP: whether an operator has asked to give the group up, and the hook that a planned release waits for.
+    /// Whether the operator has asked this VRRP master to give up the group.
     var isReleaseRequested: Bool = false
     var releaseHook: AwaitedHook?
   }
@@ -70,15 +71,15 @@ package struct Mastership: Hashable, Codable, Sendable {
 }
 
 extension Group {
-  /// Where the group stands on this node, with what belongs to being there.
+  /// The group's state on this node, with the data that belongs to each state.
   package enum State: Hashable, Codable, Sendable {
-    /// Listening until this time, and until the operation that removes addresses of an earlier incarnation is done.
+    /// The node listens for peers until `until`, and until the operation `cleaning` has removed leftover VIPs.
     case initial(until: Instant, cleaning: UInt64?)
     /// Ready to take over.
     case backup(Backup)
-    /// Holding the addresses, or on the way to or from that.
+    /// The node holds the VIPs, or is adding or removing them.
     case master(Mastership)
-    /// Something forbids to hold them.
+    /// A fault makes the node ineligible to hold the VIPs.
     case fault(Ineligibility)
   }
 }
@@ -106,9 +107,9 @@ extension Group.State {
     enter(.holding(holding))
   }
 
-  /// Goes to another phase of being master.
+  /// Switches a master to another phase, and restarts the timeout for the kernel's answer.
   mutating func enter(_ phase: Mastership.Phase) { updateMastership { ($0.phase, $0.waitsSince) = (phase, nil) } }
 
-  /// Goes on holding a group under VRRP.
+  /// Cancels the planned release of a VRRP or anycast group.
   mutating func forgetPlannedRelease() { updateHolding { ($0.isReleaseRequested, $0.releaseHook) = (false, nil) } }
 }

@@ -8,13 +8,13 @@ import Settings
 package struct GroupStatus: Sendable {
   package let settings: GroupSettings
   package let state: GroupState
-  /// Whether the addresses are here, as far as the node knows.
+  /// Whether the VIPs are configured on this host, as far as the agent knows.
   package let isHolding: Bool
-  /// Whether the group is on its way to another node or from there.
+  /// Whether the group is being moved to or from this node.
   package let isMoving: Bool
-  /// The position of the node that holds the group, as far as is known here.
+  /// The index of the node that is master, as far as this node knows.
   package let master: Int?
-  /// The router that does, where VRRP has elected one that is no node.
+  /// The address of the VRRP master, if that is a router outside the cluster.
   package let router: IPAddress?
   package let term: UInt64
   /// The priority less the weights of probes; 0 when this node takes no part.
@@ -22,40 +22,42 @@ package struct GroupStatus: Sendable {
   /// Why the group is in its state, and since when.
   package let reason: Reason
   package let since: Instant
-  /// Why addresses cannot be served here while others can; each reason once, in the order of the configuration.
+  /// Why this host cannot serve some of the VIPs, if it can serve others. Each cause appears once, in configuration
+  /// order.
   package let gaps: [Ineligibility]
-  /// Why this node, a backup, would not take the group over now; nil when it would, or is none.
+  /// Why this backup would not take over. Nil if it would, or if the node is not a backup.
   package let hindrance: Ineligibility?
   /// Hosts outside the cluster that answer for an address of the group.
   package let claims: [AddressConflict]
-  /// The positions of the nodes of which one serves the VIPs though it is not heard; empty if none is known to.
+  /// The indices of the unheard nodes, one of which is serving the VIPs. Empty if no unheard master is known.
   package let unheardMasters: [Int]
-  /// The master's VIPs that other nodes' configurations lack, by their positions.
+  /// The master's VIPs that other nodes' configurations lack, by node index.
   package let missing: [Int: MissingAddresses]
   /// The VIPs of this node's configuration that the master's lacks, so that no node serves them.
   package let unserved: AddressSpans
-  /// The positions of the nodes that would preempt but for a manual handover.
+  /// The indices of the nodes that would preempt if a manual handover had not suspended failback.
   package let heldFailbacks: [Int]
-  /// While the master has the group by a manual handover, the position of the node to which a handover ends that.
+  /// The index of the node to which a handover would enable failback again. Nil unless the master got the group by a
+  /// manual handover.
   package let handoverEndsAt: Int?
   /// This node's drain, until its VIPs are removed; nil when there is none.
   package let drain: DrainStatus?
-  /// The names of the nodes that this one forwards to.
+  /// The names of the draining nodes to which this node forwards packets.
   package let forwardsTo: [String]
   /// The VIPs that this node has the speaker announce by BGP.
   package let announced: [VirtualAddress]
-  /// Whether their AS path is still plain under `outbid: as-path`.
+  /// Whether the AS path of the announced routes has yet to be prepended under `outbid: as-path`.
   package let awaitsPrepending: Bool
   /// The move that waits for the operator; nil when none does.
   package let pendingMove: PendingMove?
   /// Nil unless a master's `handover-only` list is in force.
   package let handoverOnly: HandoverOnlyStatus?
-  /// Whose databases are primary; nil unless the group follows one.
+  /// Which nodes' databases are primary. Nil unless the group follows a primary database.
   package let primaries: PrimaryConflict?
   package let health: GroupHealth
-  /// How the voters stand; nil where no master needs them.
+  /// The state of the quorum votes. Nil if the group needs no quorum.
   package let votes: VoteStatus?
-  /// What each node says of the group, by its position; nil for one that is silent or says nothing of it.
+  /// Each node's report on the group, by node index. Nil for a node that is silent or does not report the group.
   package let records: [GroupRecord?]
 
   /// The positions of the nodes that could hold the group, in the order of a takeover: the newest drain
