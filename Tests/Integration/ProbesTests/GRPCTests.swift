@@ -61,7 +61,7 @@ final class GRPCServer {
 
   /// The server ended before it listened.
   struct NotReady: Error, CustomStringConvertible {
-    let description = "no gRPC server; these tests need grpcio-health-checking: etc/install-dependencies test"
+    let description = "no gRPC server; these tests need grpcio-health-checking: etc/dev/install-dependencies test"
   }
 
   /// Starts a server, on another port if somebody else has taken the one that was free.

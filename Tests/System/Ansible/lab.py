@@ -1,4 +1,4 @@
-"""Connects Ansible with a host of etc/scripts/systemd-lab, without a login: LAB in the environment says which lab."""
+"""Connects Ansible with a host of etc/dev/lab/systemd-lab, without a login: LAB in the environment says which lab."""
 
 import os
 import shlex
@@ -16,7 +16,7 @@ options:
     vars: [{name: inventory_hostname}, {name: ansible_host}]
 """
 
-LAB_ON = shlex.join(["bash", "-c", '. etc/scripts/systemd-lab; lab_on "$0" sh -c "$1"'])
+LAB_ON = shlex.join(["bash", "-c", '. etc/dev/lab/systemd-lab; lab_on "$0" sh -c "$1"'])
 
 
 class Connection(LocalConnection):

@@ -20,7 +20,7 @@ sys.path.insert(0, str(guide.ROOT / ".build/python-clouds"))
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 import namespaces
 
-PROVIDERS: pathlib.Path = guide.ROOT / "etc/providers"
+PROVIDERS: pathlib.Path = guide.ROOT / "etc/shipped/providers"
 SERVICE: str = """
 import socket, sys
 server = socket.create_server(("", 80))

@@ -18,7 +18,7 @@ class Agent:
         self.host, self.name, self.programs = host, host.name, programs
 
     def install(self, recipe: Recipe, key_holder: Host) -> None:
-        self.host.run("systemd-sysusers", str(ROOT / "etc/systemd/baton.sysusers.conf"))
+        self.host.run("systemd-sysusers", str(ROOT / "etc/shipped/systemd/baton.sysusers.conf"))
         self.host.write("/etc/baton/baton.yaml", recipe.configuration)
         if key_holder is self.host:
             self.run("keygen", "/etc/baton/key")

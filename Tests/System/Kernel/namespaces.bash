@@ -1,1 +1,1 @@
-../../../etc/scripts/namespaces.bash
+../../../etc/dev/lab/namespaces.bash

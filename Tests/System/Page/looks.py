@@ -125,7 +125,7 @@ def hidden_arguments(pair: Pair, page: Page) -> list[str]:
 
 def dashboard(pair: Pair, page: Page) -> list[str]:
     def queries() -> Iterator[tuple[str, str]]:
-        for panel in json.loads((ROOT / "etc/grafana/baton.json").read_text())["panels"]:
+        for panel in json.loads((ROOT / "etc/shipped/grafana/baton.json").read_text())["panels"]:
             for target in panel["targets"]:
                 query = target["expr"].replace("$cluster", "shop").replace("$group", ".*")
                 yield panel["title"], query.replace("$__range", "1h").replace("$__rate_interval", "1m")

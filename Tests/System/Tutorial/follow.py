@@ -17,7 +17,7 @@ from page import Command, Edit, PageError, Power, Step, matches, steps
 PATIENCE_SECONDS: int = 15
 LAB_ID: str = os.environ["LAB_ID"]
 # Runs a program, or a function of the lab.
-IN_LAB: list[str] = ["bash", "-ec", '. etc/scripts/systemd-lab; TERM=dumb; "$@"', "lab"]
+IN_LAB: list[str] = ["bash", "-ec", '. etc/dev/lab/systemd-lab; TERM=dumb; "$@"', "lab"]
 CLIENT: str = """import http.client, sys
 sys.tracebacklimit = 0
 connection = http.client.HTTPConnection(sys.argv[1], timeout=2)

@@ -56,7 +56,7 @@ struct Release: Sendable, CustomTestStringConvertible {
 
 /// Without a folder, the other tests would pass by having nothing to do.
 @Test func `each release of the upgrade test is kept`() throws {
-  let list = URL(fileURLWithPath: #filePath + "/../../../../etc/previous-release").standardized
+  let list = URL(fileURLWithPath: #filePath + "/../../../../etc/packaging/previous-release").standardized
   let lines = try String(contentsOf: list, encoding: .utf8).split(separator: "\n").filter { !$0.hasPrefix("#") }
   let versions = Set(lines.map { String($0.prefix { $0 != " " }) })
   #expect(versions == Set(Release.all.map(\.version)))

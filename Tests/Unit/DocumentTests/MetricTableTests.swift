@@ -16,7 +16,7 @@ import Testing
 @Test("what alerts and dashboard ask for is there", arguments: ["prometheus/baton.rules.yml", "grafana/baton.json"])
 func queries(file: String) throws {
   let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../..")
-  let text = try String(contentsOf: project.appendingPathComponent("etc/\(file)"), encoding: .utf8)
+  let text = try String(contentsOf: project.appendingPathComponent("etc/shipped/\(file)"), encoding: .utf8)
   let asked = Set(text.matches(of: /\bbaton_\w+/).map { String($0.0) })
   let series = Metrics.all.flatMap { metric in
     metric.kind == .histogram ? ["_bucket", "_sum", "_count"].map { metric.name + $0 } : [metric.name]

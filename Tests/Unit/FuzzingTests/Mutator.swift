@@ -8,7 +8,7 @@ struct Mutator {
   private var offspring: [[UInt8]] = []
   private var dice: Dice
 
-  /// What `etc/fuzz` allows.
+  /// What `etc/dev/fuzz` allows.
   private static let longest = 8192
   private static let mostOffspring = 64
   private static let edgeBytes: [UInt8] = [0, 1, 2, 0x0a, 0x1b, 0x20, 0x22, 0x25, 0x7f, 0x80, 0xfe, 0xff]

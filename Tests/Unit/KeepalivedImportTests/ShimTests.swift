@@ -7,7 +7,7 @@ import Testing
 private func run(to state: String, because reason: String) throws -> String {
   let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../..")
   let process = Process()
-  process.executableURL = project.appendingPathComponent("etc/keepalived/keepalived-notify")
+  process.executableURL = project.appendingPathComponent("etc/shipped/keepalived/keepalived-notify")
   process.arguments = ["INSTANCE", "VI_1", "alpha=200 beta=100", "/bin/echo", "a b"]
   process.environment = ["BATON_TO": state, "BATON_NODE": "beta", "BATON_REASON": reason, "PATH": "/usr/bin:/bin"]
   let output = Pipe()

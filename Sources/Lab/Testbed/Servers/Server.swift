@@ -117,8 +117,8 @@ package enum Server: String, CaseIterable, Sendable {
       .last { access($0 + "/postgres", X_OK) == 0 }
   }
 
-  /// Where etc/install-dependencies puts Python's modules: `.build/python`. The programs are two directories deeper; tests
-  /// run in the one above.
+  /// Where etc/dev/install-dependencies puts Python's modules: `.build/python`. The programs are two directories
+  /// deeper; tests run in the one above.
   private static var pythonModules: String? {
     let programs = (try? Privilege.programDirectory()) ?? ""
     let build = programs.split(separator: "/").dropLast(2).map { "/" + $0 }.joined()
