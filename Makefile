@@ -87,7 +87,7 @@ test-apply: $(if $(PACKAGE),,deb)
 # Tries `baton drill` from a workstation beside the same hosts, and prints its tables. PACKAGE and CASES are as above.
 test-drill: $(if $(PACKAGE),,deb)
 	etc/dev/install-dependencies systemd
-	Tests/System/Drill/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
+	Tests/System/Rehearsal/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
 
 # Tries the Ansible role on two hosts with the systemd of a Debian release, and prints a table. PACKAGE=FILE.deb tries a
 # package that is built already; CASES is as above, here and for kernel and page.

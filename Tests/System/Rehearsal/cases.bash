@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The cases of Tests/System/Drill/run.
+# The cases of Tests/System/Rehearsal/run.
 
 try_all() {
   local fault
@@ -77,7 +77,7 @@ reports() { grep -qE "\"$1\" ?: \"?$2" "$LAB/report"; }
 # beside_client COMMAND...: runs a drill, whose times an independent client must confirm.
 beside_client() {
   local channel client status=0
-  exec {channel}< <(exec ip netns exec "$LAB_ID-client" Tests/System/Drill/client "$vip" "$LAB/report")
+  exec {channel}< <(exec ip netns exec "$LAB_ID-client" Tests/System/Rehearsal/client "$vip" "$LAB/report")
   client=$!
   read -r -u "$channel" _
   "$@" || status=$?
