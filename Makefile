@@ -95,6 +95,7 @@ check:
 	etc/dev/house-test
 	etc/packaging/release-test
 	etc/dev/test-all-test
+	Tests/System/runner-test
 	! git grep -E 'swift"?,? "?build' -- Makefile .ci etc Tests | grep -v 'build-system.*native'
 	git apply --check Tests/System/Upgrade/next-release.patch
 	etc/dev/house

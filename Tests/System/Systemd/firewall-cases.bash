@@ -19,7 +19,7 @@ try_firewalls() {
 # try_behind SUITE PROGRAMS NAME FUNCTION...: one case behind $firewall.
 try_behind() {
   local name="firewall: $firewall: $3"
-  [[ $name == *"$pattern"* ]] || return 0
+  case_is_wanted "$name" || return 0
   if [ -z "$obstacle" ] && [ "$current" != "$firewall" ]; then
     [ -n "$current" ] || make_firewall_hosts "$1" "$2"
     on_both sh -ec "$(firewall_commands)" >"$LAB/output" 2>&1 || { cat "$LAB/output"; return 1; }
