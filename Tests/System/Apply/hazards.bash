@@ -71,7 +71,7 @@ rolls_back_at_once() {
 
 second=192.0.2.20
 answers() { ip netns exec "$LAB_ID-client" ping -c 1 -W 1 "$1"; }
-obstacle_is() { lab_on alpha baton status --json | grep "\"stopObstacle\" *: *$1"; }
+obstacle_is() { status_holds alpha "any(.groups[]; .stopObstacle == $1)"; }
 
 # needing_restart [VIP...]: writes /srv/next.yaml on alpha.
 needing_restart() {

@@ -71,8 +71,11 @@ drill() {
   return "$status"
 }
 
-# reports KEY VALUE
-reports() { grep -qE "\"$1\" ?: \"?$2" "$LAB/report"; }
+# reports KEY PATTERN: whether a value of that key, at any depth, begins with the regular expression.
+reports() {
+  json_holds "any(.. | objects | select(has(\$key)); .[\$key] | tostring | test(\$start))" \
+    --arg key "$1" --arg start "^$2" <"$LAB/report"
+}
 
 # beside_client COMMAND...: runs a drill, whose times an independent client must confirm.
 beside_client() {

@@ -95,7 +95,7 @@ connect_client() {
   within 10 grep ^connected "$LAB/client"
   within 10 beta_lists 1
 }
-beta_lists() { lab_on beta baton status web --json | grep -E "\"listed\" : $1\b"; }
+beta_lists() { status_holds beta ".connections.listed == $1" web; }
 has_one_master() { is_master alpha && has_standby && has_vip alpha && ! has_vip beta; }
 has_vip() { [ -n "$(lab_on "$1" ip -oneline address show to 192.0.2.10)" ]; }
 

@@ -97,7 +97,7 @@ nginx_run() { lab_on "$1" systemctl show --property InvocationID --value nginx; 
 has_restarted_nginx() { [ "$(nginx_run "$1")" != "$2" ] && lab_on "$1" systemctl is-active nginx; }
 
 # Each move begins a term.
-newest_term() { lab_on beta baton status web --json | sed -n 's/.*"term" : \([0-9]\+\).*/\1/p' | sort -n | tail -n 1; }
+newest_term() { lab_on beta baton status web --json | jq '[.term, .nodes[].term] | max'; }
 
 failed_units() {
   local host

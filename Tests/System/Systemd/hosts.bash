@@ -78,7 +78,7 @@ unit_state() {
 
 process() { lab_on alpha pgrep -x "$([ "$1" = guardian ] && echo baton-guardian || echo batond)"; }
 is_master() { [[ $(lab_on "$1" baton status web) == *"web: master $1 (local)"* ]]; }
-has_standby() { [[ $(lab_on alpha baton status web --json) == *'"state" : "backup"'* ]]; }
+has_standby() { status_holds alpha 'any(.nodes[]; .state == "backup")' web; }
 
 # hands_over COMMAND...: beta got the address because alpha gave it, not because alpha fell silent.
 hands_over() {

@@ -37,7 +37,7 @@ use_hook() {
 }
 hook_did() { grep -H '' "$LAB/alpha/root/var/lib/lab-$1" && grep -qx "$2" "$LAB/alpha/root/var/lib/lab-$1"; }
 hook_is_free() { within 5 hook_did "${1-master}" "scripts etc tmp sudo"; }
-beta_sees_fault() { [[ $(lab_on beta baton status --json) == *'"lacksPrograms" : true'* ]]; }
+beta_sees_fault() { status_holds beta 'any(.groups[].nodes[]; .lacksPrograms)'; }
 alpha_says() { [[ $(lab_on alpha baton "$1" 2>&1) == *"$2"* ]]; }
 
 runs_plainly() {
