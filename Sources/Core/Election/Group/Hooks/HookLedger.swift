@@ -1,4 +1,5 @@
-// Which hooks a group has notified, and which it waits for. No change ever waits for a hook that is only notified.
+// Tracks a group's hooks: state hooks, which are only notified and delay nothing, and `before-` hooks, whose results
+// are waited for.
 
 import Base
 import Heartbeats
@@ -8,34 +9,34 @@ import Settings
 package struct AwaitedHook: Hashable, Codable, Sendable {
   /// Matches the hook's result to this run.
   package let operation: UInt64
-  /// When it is not waited for any longer.
+  /// When the handover stops waiting for the hook.
   let until: Instant
   var hasEnded = false
 }
 
 /// The last run of a master's `master` hook.
 struct MasterHookRun: Hashable, Codable, Sendable {
-  /// When it was asked for.
+  /// When the run of the hook was requested.
   let at: Instant
-  /// From when on it is to run again; nil while nothing has happened that could have undone it.
+  /// When the hook must run again; nil while nothing, such as a split brain, could have undone its work.
   var dueAt: Instant?
 }
 
 struct HookLedger: Hashable, Codable, Sendable {
   /// The state that hooks were last notified of.
   private(set) var notified: GroupState = .initial
-  /// The operations of hooks that run, or wait for their turn, since their answers are waited for.
+  /// The operation numbers of the running or queued hooks whose results are waited for.
   private var awaited: Set<UInt64> = []
-  /// Whether the hook of the present state is new, or the addresses that it was notified of have changed.
+  /// Whether the current state's hook must run again, because a reload has changed the hook or the group's VIPs.
   private(set) var isOutdated: Bool = false
-  /// When the program of `master` or `before-promote` last ended.
+  /// When the `master` or `before-promote` hook last ended.
   var endedAt: Instant?
   /// Whether the `backup` hook has been notified, and no hook of the group has ended since.
   var awaitsBackupHook: Bool = false
 
   // MARK: Notifying
 
-  /// Notifies the hook of a state that the group has come to, once.
+  /// Runs the hook of the state that the group has entered, once for each change of state.
   mutating func notify(
     of state: GroupState,
     term: UInt64,
@@ -53,7 +54,8 @@ struct HookLedger: Hashable, Codable, Sendable {
     }
   }
 
-  /// Notes what a reload changes for the hook of the present state. Whether there is such a hook.
+  /// Marks the current state's hook as outdated if a reload changes it or the VIPs. Returns whether that state has a
+  /// hook.
   mutating func reconfigure(from old: GroupSettings, to new: GroupSettings) -> Bool {
     guard let hook = Hook(notified), let command = new.hooks[hook] else { return false }
     let isSame: Bool = command.arguments == old.hooks[hook]?.arguments && command.user == old.hooks[hook]?.user
@@ -79,7 +81,7 @@ struct HookLedger: Hashable, Codable, Sendable {
 
   mutating func finish(_ operation: UInt64) { awaited.remove(operation) }
 
-  /// Forgets the hooks that run for the group of which this one is a copy.
+  /// Forgets the awaited hooks. A group that a reload has copied calls this, since they belong to the original group.
   mutating func disown() { awaited = [] }
 
   /// Cancels the hooks that are no longer awaited. A fencing hook must not go on once its target is heard again.

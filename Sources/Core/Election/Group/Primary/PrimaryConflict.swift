@@ -1,20 +1,20 @@
-// Two primaries accept writes that one of them will lose. A switchover may overlap them for a moment, and only that is
-// no alarm.
+// Detects two primary databases, which accept writes that one of them will lose. A brief overlap during a switchover
+// raises no alarm.
 
 import Base
 import Heartbeats
 
-/// Whether several servers of a group are primary.
+/// Tracks whether several database servers of a group are primary at once.
 package struct PrimaryConflict: Hashable, Codable, Sendable {
-  /// The positions of the nodes whose servers are primary; none in a cluster with several writers.
+  /// The indices of the nodes whose database is primary; empty in a multi-writer cluster such as Galera.
   package private(set) var primaries: [Int] = []
-  /// Whether several have been for longer than a switchover takes.
+  /// Whether several databases have been primary for longer than a switchover takes.
   package private(set) var isCritical = false
   private var since: Instant?
 
-  /// Each side also needs a probe interval to notice its change.
+  /// How long two primaries may overlap in a switchover. One probe interval is added, for the nodes to notice.
   private static let switchover: Duration = .seconds(5)
-  /// Sentinel demotes the old primary 10 to 20 s after the promotion.
+  /// The overlap allowed for Redis, whose Sentinel demotes the old primary 10 to 20 s after the promotion.
   private static let sentinelSwitchover: Duration = .seconds(20)
 
   mutating func review(

@@ -8,16 +8,17 @@ import Settings
 
 /// The databases of one group, as this node knows them. Idle unless the group follows a primary.
 struct PrimaryWatch: Hashable, Codable, Sendable {
-  /// The probes that ask for the primary. The evidence is that of the first.
+  /// The names of the probes with `role: primary`. Only the first one supplies the evidence of promotions.
   private(set) var probes: [String] = []
   private(set) var memory = RoleMemory()
-  /// What the state file was last given, and what the peers were last told.
+  /// The value last written to the state file. `told` is the record last sent to the peers.
   private var kept = RoleMemory()
   private var told: RoleRecord?
   private(set) var role = RoleRecord.Role.unknown
-  /// Whether the latest result was an answer of the server. Before the first result, `memory` may be outdated.
+  /// Whether the database answered the latest probe. Nil before the first result, when `memory` may be outdated.
   private(set) var isAnswering: Bool?
-  /// VRRP elects by priority alone, and has no handover that could be forced.
+  /// Whether a superseded primary is marked as such. False with VRRP, which elects by priority alone and has no
+  /// handover that could be forced.
   private var marks = false
   var conflict = PrimaryConflict()
   var polling = RolePolling()
@@ -27,7 +28,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
 
   var isActive: Bool { !probes.isEmpty }
 
-  /// The node whose server has superseded this one's.
+  /// The node whose database was promoted later than this node's; nil if there is none.
   var supersededBy: String? { marks ? memory.supersededBy : nil }
 
   mutating func configure(_ settings: GroupSettings) {
@@ -37,16 +38,17 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     if !follows { (memory, role, isAnswering) = (RoleMemory(), .unknown, nil) }
   }
 
-  /// Takes what an earlier incarnation knew.
+  /// Restores the role history that an earlier run of the agent saved in the state file.
   mutating func remember(_ former: RoleMemory) {
     kept = former
     if isActive { memory = former }
   }
 
-  /// Has the memory kept anew, for a group that has another name now.
+  /// Makes the next review write the role history to the state file again, as a renamed group needs.
   mutating func outdate() { kept = RoleMemory() }
 
-  /// What this node tells another one; nil for what concerns all.
+  /// Returns the role record to send to `node`, or with nil the part that is the same for all peers. Returns nil unless
+  /// the group follows a primary.
   func record(to node: String?) -> RoleRecord? {
     guard isActive else { return nil }
     var record = RoleRecord(role: role)
@@ -54,13 +56,13 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     guard isAnswering != nil else { return record }
     (record.tenure, record.isForced, record.hasServed) = (memory.tenure, memory.isForced, memory.hasServed)
     record.history = memory.last?.history
-    // Replication that a restart has resumed reverts no promotion.
+    // Replication that merely resumed with a restart of the server must not count as reverting a promotion.
     record.isReplicating = memory.last?.isReplicating == true && !memory.isRoleByRestart
     record.supersedes = node.flatMap { memory.superseded[$0] }
     return record
   }
 
-  /// Takes a result of the first probe.
+  /// Records a result of the first `role: primary` probe, and logs a promotion that it reveals.
   mutating func note(_ result: ProbeResult, in group: String, _ peers: PeerTable, _ pass: inout Pass) {
     guard result.outcome.isEvidence else { return }
     isAnswering = result.evidence != nil || result.outcome.isSuccess
@@ -73,14 +75,14 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     hear(peers, pass.context)
   }
 
-  /// Makes this node's server the true primary, whatever the evidence says.
+  /// Declares this node's database the true primary, whatever the evidence says, for `baton handover --force`.
   mutating func force(in group: String, _ peers: PeerTable, _ pass: inout Pass) {
     hear(peers, pass.context)
     memory.begin(freshTenure(pass.context), isForced: true)
     pass.journal(.primary(group: group, .forced))
   }
 
-  /// Whether a primary that is heard or remembered could supersede this one, or has not given way yet.
+  /// Whether this node's database is superseded, or a live peer reports a primary that `--force` has not overruled.
   func isContested(_ peers: PeerTable, _ context: Context) -> Bool {
     supersededBy != nil
       || peers.indices.contains { node in
@@ -89,7 +91,8 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
       }
   }
 
-  /// Draws the conclusions from the probes' verdicts and the peers' reports.
+  /// Updates the database's role and its superseded mark from the probes and the peers' reports, and saves and sends
+  /// any change.
   mutating func review(
     _ id: WireID,
     in group: String,
@@ -111,19 +114,19 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
 
   // MARK: Comparing
 
-  /// Whether this node's server keeps the VIPs against another node's; nil when nothing tells them apart.
+  /// Whether this node's primary wins a split brain against that node's; nil when no evidence tells them apart.
   func prevails(over node: Int, _ peers: PeerTable, _ context: Context) -> Bool? {
     guard marks, let theirs = peers.report(of: node, context)?.role else { return nil }
     return record(to: context.names[node])?.prevails(over: theirs)
   }
 
-  /// Why another node's server was promoted after this one's.
+  /// Returns the evidence that the given node's database was promoted after this node's; nil if there is none.
   func proof(of node: Int, _ peers: PeerTable, _ context: Context) -> RoleRecord.Proof? {
     guard marks, let own = record(to: context.names[node]) else { return nil }
     return peers.report(of: node, context)?.role?.proof(over: own)
   }
 
-  /// Whether another node's primary may take the VIPs from this one while it serves.
+  /// Whether this node, while it serves as master, must give the VIPs up to the given node's primary.
   func yields(to node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
     guard let proof = proof(of: node, peers, context), let theirs = peers.report(of: node, context)?.role,
       theirs.role == .primary
@@ -133,7 +136,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     return theirs.history?.isLater(than: former) == true
   }
 
-  /// The role of each node's server. An eligible node of an earlier release has a primary.
+  /// Returns the role of each node's database. An eligible node of a release that sends no role counts as primary.
   func roles(_ peers: PeerTable, _ context: Context) -> [RoleRecord.Role] {
     peers.indices.map { node in
       guard let record = peers.report(of: node, context) else { return node == context.here ? role : .unknown }
@@ -161,14 +164,15 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     }
     if memory.supersededBy == nil, let node = superseder {
       memory.supersededBy = pass.context.names[node]
-      // An operator may overrule that tenure when its node is no longer heard.
+      // The other primary's tenure is remembered, so that `--force` can overrule it even after its node falls silent.
       if let theirs = peers[node].record?.role { memory.hear(theirs, from: pass.context.names[node]) }
     }
     guard memory.supersededBy != former else { return }
     pass.journal(.primary(group: group, memory.supersededBy.map { .superseded(by: $0) } ?? .reinstated))
   }
 
-  /// Whether this server has turned up as a primary beside one that serves, by a restart or at first sight.
+  /// Whether this node's database claims to be primary without a known promotion, after a restart or when first seen,
+  /// while the given node is master with a primary of its own.
   private func isImpostor(beside node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
     guard memory.isRoleByRestart || memory.isUnproven, memory.tenure != nil,
       let report = peers.report(of: node, context),
@@ -177,7 +181,8 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     return record(to: context.names[node])?.proof(over: theirs) == nil
   }
 
-  /// Whether the server that superseded this one is the earlier one after all, or replicates from this one.
+  /// Whether the superseded mark can be lifted, because the given node's database turns out to have been promoted
+  /// earlier than this node's, or replicates from it.
   private func isReinstated(by node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
     guard let theirs = peers.report(of: node, context)?.role, let own = record(to: context.names[node]) else {
       return false
@@ -199,7 +204,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     }
   }
 
-  /// Differs from this node's earlier ones, and is never 0.
+  /// Returns an ID for a new tenure as primary. It differs from this node's earlier IDs, and is never 0.
   private func freshTenure(_ context: Context) -> UInt32 {
     WireID(name: "\(context.now.nanoseconds) \(memory.tenure ?? 0)").rawValue
   }

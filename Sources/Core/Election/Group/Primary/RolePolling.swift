@@ -1,10 +1,10 @@
-// Clients wait from the moment of a promotion until a probe notices it. So the nodes ask often while one is likely:
-// after any change of role, and for longer while the group has no primary or several.
+// After a database is promoted, clients wait until a probe notices. So the role probes run more often while a promotion
+// is likely: after any change of role, and for longer while the group has no primary or several.
 
 import Base
 import Heartbeats
 
-/// The attempts of a group's role probes outside their schedule.
+/// Schedules the extra, fast attempts of a group's role probes.
 struct RolePolling: Hashable, Codable, Sendable {
   private var roles: [RoleRecord.Role] = []
   private var until: Instant?
@@ -12,13 +12,15 @@ struct RolePolling: Hashable, Codable, Sendable {
   private var answeredAt: Instant?
 
   private static let pace: Duration = .milliseconds(40)
-  /// Covers Patroni's and Sentinel's default of 30 s before they promote.
+  /// How long fast polling lasts while there is no primary or several. Patroni and Sentinel promote after 30 s by
+  /// default.
   private static let whileUnsettled: Duration = .seconds(60)
   private static let afterChange: Duration = .seconds(2)
-  /// A server may refuse queries during its promotion. It logs each refusal, so fast polling stops after this time.
+  /// How long fast polling goes on without an answer. A server may refuse queries during its promotion, and logs each
+  /// refusal.
   private static let patience: Duration = .seconds(1)
 
-  /// Waits for the next attempt outside the schedule.
+  /// Returns `.over` when the role probes are due for an extra attempt.
   ///
   /// - Parameter isFalling: Whether failures are being counted, which must take as long as `fall` says.
   mutating func review(_ new: [RoleRecord.Role], isAnswering: Bool, isFalling: Bool, _ pass: inout Pass) -> Wait {

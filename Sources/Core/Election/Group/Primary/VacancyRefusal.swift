@@ -11,9 +11,9 @@ struct VacancyRefusal: Hashable, Codable, Sendable {
   private var refused: [VirtualAddress] = []
   private var endsAt: Instant?
 
-  /// ARP caches have forgotten this host by then.
+  /// How long connections are refused at most. The clients' ARP caches have forgotten this host by then.
   private static let limit: Duration = .seconds(60)
-  /// A new master is heard before its announcement has reached the clients.
+  /// How long refusing goes on after a new master is heard, since its gratuitous ARP reaches the clients later.
   private static let announcement: Duration = .milliseconds(250)
 
   mutating func review(

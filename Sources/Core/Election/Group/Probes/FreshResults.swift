@@ -3,13 +3,13 @@
 import Base
 import Health
 
-/// The results that a node waits for.
+/// The probes that were run out of schedule and whose results this node still waits for.
 struct FreshResults: Hashable, Codable, Sendable {
   private var missing: Set<String>
-  /// An attempt that began before this does not count.
+  /// A probe attempt that began before this time is too old to count.
   private let since: Instant
 
-  /// Has the probes run now.
+  /// Asks for the probes to be run immediately, and begins to wait for their results.
   init(of probes: [GroupHealth.Probe], in group: WireID, since: Instant, _ pass: inout Pass) {
     let names: [String] = probes.map(\.specification.name)
     (missing, self.since) = (Set(names), since)
@@ -22,7 +22,7 @@ struct FreshResults: Hashable, Codable, Sendable {
     if outcome.isEvidence, now - since >= Self.duration(of: outcome, probe) { missing.remove(probe.name) }
   }
 
-  /// How long ago the attempt began. An error is news of the moment at which it arrives.
+  /// Returns how long the attempt took. An error counts as zero, since it shows the service's state when it arrives.
   private static func duration(of outcome: ProbeOutcome, _ probe: ProbeSpecification) -> Duration {
     switch (outcome, probe.kind) {
     case (.passed(let span), _): span

@@ -1,4 +1,4 @@
-// The verdicts of a group's probes: this node's own, and what the peers find of the service here.
+// The verdicts of a group's probes: this node's own, and those of peers that probe this node's service.
 
 import Base
 import Health
@@ -14,7 +14,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   var reprieves = Reprieves()
   var stale = StaleProbes()
 
-  /// - Parameter peers: The names of the other nodes that take part.
+  /// - Parameter peers: The names of the other nodes that take part in the group.
   init(_ settings: GroupSettings, peers: [String]) {
     health = GroupHealth(settings.probes, rule: settings.rule, peers: peers)
     list = settings.asksPeers ? settings.probeList : nil
@@ -32,39 +32,40 @@ struct GroupProbes: Hashable, Codable, Sendable {
     return fault.outcome.map { .probeFailing(name: fault.name, outcome: $0) } ?? .probePending(name: fault.name)
   }
 
-  /// The probe that makes this node ineligible by its own verdict; nil if none does.
+  /// The probe that makes this node ineligible, if this node itself sees it fail. Nil if only peers do, or none fails.
   var culprit: GroupHealth.Probe? {
     let probe: GroupHealth.Probe? = health.fault.flatMap { health.index(of: $0.name) }.map { health.probes[$0] }
     return probe?.judgement.state == .failing ? probe : nil
   }
 
-  /// Whether a probe's last result is being waited out.
+  /// Whether the named probe has failed, but the failure does not count yet because its `debounce` time is running.
   func isDebouncing(_ name: String) -> Bool {
     health.index(of: name).map { health.probes[$0].judgement.debounceEnds != nil } ?? false
   }
 
-  /// The failing probes that cost priority, by the verdicts of a node with the same list of probes.
+  /// Returns the names of the weighted probes that do not pass in `verdicts`, which must come from a node with the same
+  /// list of probes.
   func weights(in verdicts: UInt64) -> [String] {
     zip(health.probes, GroupHealth.unpackVerdicts(verdicts, count: health.probes.count)).compactMap { probe, verdict in
       if case .weight = probe.specification.consequence, verdict != .passed { probe.specification.name } else { nil }
     }
   }
 
-  /// Ends an evaluation.
+  /// Runs after each evaluation of the group, to update the failures that do not count yet and the rechecks.
   mutating func review(of group: WireID, isBackup: Bool, _ peers: PeerTable, _ pass: inout Pass) {
     if reprieves.awaitsHooks { reprieves.review(of: group, health, &pass) }
     recheck.review(health, &pass)
     recheck.answerMaster(of: group, isBackup: isBackup, health, peers, &pass)
   }
 
-  /// What this node finds of the service on another one.
+  /// Returns this node's verdicts on another node's service. Nil unless nodes probe each other and there is a verdict.
   func findings(of node: Int, _ context: Context) -> Findings? {
     guard let list else { return nil }
     return Findings(verdicts: health.packedFindings(of: context.names[node]), list: list)
   }
 
-  /// Takes the result of a probe of the service here, or on another node. This takes no `Pass`, since most results
-  /// change nothing and are not worth a `Context`.
+  /// Records a probe's result for the service on `node`, or on this node if that is nil. There is no `Pass` parameter,
+  /// since most results change nothing and are not worth building a `Context`.
   mutating func note(
     _ result: ProbeResult,
     ofProbe name: String,
@@ -89,7 +90,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
     let isExcused: Bool =
       isNewFailure && reprieves.note(result.outcome, of: health.probes[index], at: now, hooks) == .pending
     let change = health.record(result, at: index, of: node, now: .nanoseconds(now.nanoseconds), isExcused: isExcused)
-    // Nearly all results: a thousand probes make a thousand of them in a second.
+    // Nearly all results only confirm the verdict, and return early: a thousand probes yield a thousand a second.
     guard !isConfirmed || recheck.isUnderWay || wasReprieved || wasStale else { return .settled }
     let probe = health.probes[index]
     reprieves.follow(probe)
@@ -110,14 +111,14 @@ struct GroupProbes: Hashable, Codable, Sendable {
         )
       )
     }
-    // A failing probe's loss of weight needs no event beside that of its failure.
+    // A change of weight is logged only while the probe passes, since a failure has its own event.
     if probe.gain != gain, probe.state == .passing {
       outbox.journal(.probeWeighs(group: group, probe: name, weight: probe.gain))
     }
     return .changed
   }
 
-  /// Takes what the others find of the service here. That of a node which is not in contact counts for nothing: it may
+  /// Records the peers' verdicts on this node's service. A peer without two-way contact is ignored: its verdicts may
   /// have changed, and where heartbeats do not get through, neither do probes.
   mutating func hear(_ peers: PeerTable, in settings: GroupSettings, _ pass: inout Pass) {
     guard let list else { return }

@@ -3,16 +3,16 @@
 
 import Base
 
-/// The grace of one probe's failure, which began during a hook or just after it.
+/// The grace period in which a probe's failure does not count, because the failure began during a hook or just after.
 struct HookGrace: Hashable, Codable, Sendable {
   private let since: Instant
-  /// The failures since the last hook has ended, and when the first of them came.
+  /// The number of failures since the last hook ended. `countedFrom` is the time of the first.
   private var failures: Int = 0
   private var countedFrom: Instant?
 
   static let longest: Duration = .seconds(15)
 
-  /// Nil unless a hook explains a failure that began then.
+  /// Returns nil unless a hook could have caused a failure that began at `since`.
   init?(since: Instant, _ hooks: HookWindow) {
     guard hooks.explains(since) else { return nil }
     self.since = since
@@ -23,7 +23,7 @@ struct HookGrace: Hashable, Codable, Sendable {
     if !hooks.isRunning { failures += 1 }
   }
 
-  /// From when on a failure counts, as things stand.
+  /// Returns when the grace period ends and the failure begins to count, given the hooks and failures so far.
   func end(fall: Int, _ hooks: HookWindow) -> Instant {
     guard hooks.explains(since) else { return since }
     guard isCounting(hooks), failures >= fall else { return since + Self.longest }

@@ -1,12 +1,12 @@
-// Nodes probe at different moments, so a failure that they all share shows on one before the other, and so does its end.
-// A move for that would reset connections and gain nothing. Before a move for a probe, the successor therefore probes
-// afresh, and so does the master. Docs/Design/Election.md#moves-for-a-probe
+// Nodes probe at different moments, so one node sees a shared failure, or the recovery from it, before the others.
+// Moving the group then would reset connections and gain nothing. Before a probe moves a group, the successor and the
+// master therefore both run the probe again. Docs/Design/Election.md#moves-for-a-probe
 
 import Base
 import Health
 import Heartbeats
 
-/// Both sides of the check before a move for a probe.
+/// The state of the recheck, in which master and successor repeat their probes before a failing probe moves the group.
 struct Recheck: Hashable, Codable, Sendable {
   enum Occasion {
     /// Failing probes have lowered the master's priority.
@@ -15,26 +15,27 @@ struct Recheck: Hashable, Codable, Sendable {
     case failure
   }
 
-  /// The master's side.
+  /// The state of a recheck that this node has started as master.
   private struct Inquiry: Hashable, Codable, Sendable {
     let since: Instant
-    /// When the group moves whatever the results are.
+    /// The time at which the group moves even if the recheck has not finished.
     let deadline: Instant
-    /// The successors whose success precedes `results`.
+    /// The successors whose probes had passed before the master started the attempts in `results`.
     var confirmed: Set<WireID> = []
     var results: FreshResults?
-    /// Whether a failing probe has succeeded in this round.
+    /// Whether one of the master's failing probes has had a successful attempt in this round of the recheck.
     var hasSucceeded = false
-    /// Whether the evaluation under way has found a reason to move.
+    /// Whether the current evaluation of the group has found a reason to move it. If not, the recheck is dropped.
     var isWanted = true
   }
 
-  /// A backup's side.
+  /// The state of a recheck that this node answers as a backup.
   private struct Reply: Hashable, Codable, Sendable {
     let master: WireID
     let round: UInt32
     var results: FreshResults
-    /// The probes that passed here when the master asked. With `peers: both`, one may fail and leave this node eligible.
+    /// The probes that were passing on this node when the master asked. With `peers: both`, one of them may fail
+    /// afterwards and still leave this node eligible.
     let passed: Set<String>
     var isConfirmed = false
   }
@@ -42,28 +43,29 @@ struct Recheck: Hashable, Codable, Sendable {
   private var inquiry: Inquiry?
   private var reply: Reply?
   private var round: UInt32 = 0
-  /// When a weighted probe last failed on decisive evidence.
+  /// When a weighted probe last failed in a way that bypasses `fall`, such as a crash of the service.
   private var crashedAt: Instant?
   /// Whether this node has been an unhealthy master without a healthy successor, since its probes last passed.
   var hasWaited: Bool = false
 
-  /// How long the master of a crashed service waits for the results, beside two round trips.
+  /// How long a master whose service has crashed waits for the recheck, in addition to two round trips.
   private static let afterCrash: Duration = .milliseconds(20)
-  /// A service that hangs is asked again just before the master learns of its timeout. That attempt counts.
+  /// How long before the recheck an attempt may have begun and still count. A hung service is probed again just before
+  /// the master learns that the previous attempt has timed out.
   private static let headStart: Duration = .milliseconds(10)
 
-  /// The round in which this node asks its backups to probe.
+  /// The number of the recheck round in which this master asks its backups to probe; nil if it is not asking.
   var question: UInt32? { inquiry == nil ? nil : round }
 
-  /// The round of a master in which this node's probes have passed.
+  /// Returns the number of that master's recheck round if this node's probes have passed in it, and nil otherwise.
   func answer(to master: WireID) -> UInt32? {
     reply.flatMap { $0.master == master && $0.isConfirmed ? $0.round : nil }
   }
 
-  /// Whether even a result that changes no verdict matters.
+  /// Whether a recheck is running, which needs even the probe results that change no verdict.
   var isUnderWay: Bool { inquiry != nil || reply != nil }
 
-  /// Takes a result of this node's own service.
+  /// Records a probe result for this node's own service.
   mutating func note(_ result: ProbeResult, of probe: ProbeSpecification, changesVerdict: Bool, at now: Instant) {
     if case .weight = probe.consequence, changesVerdict, result.isDecisive, !result.outcome.isSuccess {
       crashedAt = now
@@ -74,7 +76,7 @@ struct Recheck: Hashable, Codable, Sendable {
 
   // MARK: The master
 
-  /// Begins or continues the check. The wait is over once the group may go to the successor.
+  /// Begins or continues the master's recheck. Returns `.over` once the group may be handed to the successor.
   mutating func prepareMove(
     of group: WireID,
     for occasion: Occasion,
@@ -93,9 +95,10 @@ struct Recheck: Hashable, Codable, Sendable {
       current.hasSucceeded = true
       return .pending
     }
-    // A relapse may be shared, too.
+    // The master's probe has succeeded and failed again. The successor may share that failure, so a new round begins.
     if current.hasSucceeded { current = beginRound(until: current.deadline, &pass) }
-    // A new failure must not wait for a second timeout of the master, which therefore probes beside its successor.
+    // After a new failure, the move must not wait for a second timeout of the master's probe, so master and successor
+    // probe in parallel.
     let isUrgent: Bool = occasion == .failure && !hasWaited
     if isUrgent, current.results == nil {
       current.results = FreshResults(of: failing, in: group, since: pass.now, &pass)
@@ -109,14 +112,14 @@ struct Recheck: Hashable, Codable, Sendable {
       return .pending
     }
     if isUrgent { return .over }
-    // A success between two failures of the master shows that the failure is the master's alone.
+    // If the master fails again after the successor has passed, the failure is the master's alone.
     if current.confirmed.insert(id).inserted {
       current.results = FreshResults(of: failing, in: group, since: current.since - Self.headStart, &pass)
     }
     return current.results?.isComplete == true ? .over : .pending
   }
 
-  /// Ends an evaluation, and with it a check that no move needs any more.
+  /// Runs after each evaluation of the group, and drops the recheck if that evaluation found no reason to move.
   mutating func review(_ health: GroupHealth, _ pass: inout Pass) {
     if hasWaited, health.isEligible { hasWaited = false }
     guard let isWanted = inquiry?.isWanted else { return }
@@ -132,7 +135,8 @@ struct Recheck: Hashable, Codable, Sendable {
     return Inquiry(since: pass.now, deadline: deadline)
   }
 
-  /// Leaves time for the successor's `fall`, and then for the master's `rise`.
+  /// Returns the recheck's deadline, which leaves time for the successor's probes to reach `fall` and then for the
+  /// master's to reach `rise`.
   private func deadline(for failing: [GroupHealth.Probe], _ context: Context) -> Instant {
     let start: Instant = context.now + context.roundTrip * 2
     if crashedAt == context.now { return start + Self.afterCrash }
@@ -145,7 +149,8 @@ struct Recheck: Hashable, Codable, Sendable {
 
   // MARK: A backup
 
-  /// Probes when a master asks, and confirms for as long as no probe that passes is on its way to failing.
+  /// Runs this backup's probes when a master asks for a recheck, and reports success for as long as none of the passing
+  /// probes has begun to fail.
   mutating func answerMaster(
     of group: WireID,
     isBackup: Bool,
@@ -173,7 +178,7 @@ struct Recheck: Hashable, Codable, Sendable {
 }
 
 extension GroupHealth {
-  /// The probes that can give such an occasion.
+  /// Returns the probes whose failure can lower the priority (`.weight`) or make the node ineligible (`.failure`).
   fileprivate func probes(for occasion: Recheck.Occasion) -> [Probe] {
     probes.filter { probe in
       switch (probe.specification.consequence, occasion) {
@@ -184,7 +189,8 @@ extension GroupHealth {
     }
   }
 
-  /// An ineligible master's clients wait, so only the probes that fail there are run.
+  /// Returns the probes that a backup runs for a master's recheck. If the master is ineligible, clients are waiting, so
+  /// only the probes that fail on the master are run.
   fileprivate func probes(askedBy master: GroupRecord) -> [Probe] {
     guard master.reason == Reason.ineligible(.probeFailing(name: "", outcome: .refused)).code else {
       return probes(for: .weight)

@@ -1,19 +1,19 @@
-// Failures that do not count yet, because a hook may have caused them or `debounce` has not run out. When that time is
-// over, the probe runs at once, and its result decides: the service may have returned since the last attempt.
+// Probe failures that do not count yet, because a hook may have caused them or `debounce` has not run out. When that
+// time is over, the probe runs at once and its result decides, since the service may have returned meanwhile.
 
 import Base
 import Health
 
-/// The failures of a group's probes that are being waited out.
+/// The failures of a group's probes that do not count yet, because of a hook's grace period or `debounce`.
 struct Reprieves: Hashable, Codable, Sendable {
   private struct Reprieve: Hashable, Codable {
     var grace: HookGrace?
-    /// The end for which the probe was last run afresh.
+    /// The end of the wait for which the probe has already been rerun, so that each end causes only one rerun.
     var confirmed: Instant?
   }
 
   private var probes: [String: Reprieve] = [:]
-  /// Since when the peers' reports of a failure are left unread, and when that is to be reviewed.
+  /// The period in which failures that peers report are ignored because of a hook; nil if none is being ignored.
   private var reported: Report?
 
   private struct Report: Hashable, Codable {
@@ -21,11 +21,12 @@ struct Reprieves: Hashable, Codable, Sendable {
     var until: Instant?
   }
 
-  /// Whether a service here is down, though no verdict says so.
+  /// Whether a probe fails on this node, although the failure does not count towards its verdict yet.
   var isActive: Bool { !probes.isEmpty }
   var awaitsHooks: Bool { isActive || reported != nil }
 
-  /// Takes a failure of a probe that passes, before it is judged. The wait lasts while a hook excuses it.
+  /// Records a failed attempt of a passing probe, before its verdict is updated. Returns `.pending` while the failure
+  /// is in a hook's grace period.
   mutating func note(_ outcome: ProbeOutcome, of probe: GroupHealth.Probe, at now: Instant, _ hooks: HookWindow)
     -> Wait
   {
@@ -39,7 +40,7 @@ struct Reprieves: Hashable, Codable, Sendable {
     return now < grace.end(fall: specification.fall, hooks) ? .pending : .over
   }
 
-  /// Follows the judgement of a result.
+  /// Updates a probe's entry after a result has been counted: adds one for `debounce`, or removes one that is over.
   mutating func follow(_ probe: GroupHealth.Probe) {
     let name: String = probe.specification.name
     if probe.judgement.state != .passing || probe.judgement.streak == 0 {
@@ -49,8 +50,8 @@ struct Reprieves: Hashable, Codable, Sendable {
     }
   }
 
-  /// Takes a failure that a peer reports. The wait lasts while a hook excuses it, and a little longer: that peer
-  /// needs `rise` attempts to see the service return.
+  /// Records that a peer reports this node's service as failing. Returns `.pending` while a hook excuses the failure,
+  /// and a little longer, because the peer needs `rise` attempts to see the service return.
   mutating func noteReport(on probe: ProbeSpecification, _ context: Context) -> Wait {
     let lag: Duration = probe.interval.scaled(by: 1 + ProbeSchedule.jitter) * probe.rise + context.timing.interval
     guard probe.kind.testsService, context.hooks.explains(context.now - lag) || probes[probe.name] != nil else {
@@ -67,7 +68,8 @@ struct Reprieves: Hashable, Codable, Sendable {
     return context.now < end ? .pending : .over
   }
 
-  /// Ends an evaluation: runs the probes whose time is over, and sets the alarm for the others.
+  /// Reruns the probes whose grace period or `debounce` has ended, and sets a timer for the others. Runs after each
+  /// evaluation of the group.
   mutating func review(of group: WireID, _ health: GroupHealth, _ pass: inout Pass) {
     if let end = reported?.until.take() { pass.wait(for: .reprieve, until: end) } else { reported = nil }
     for name in probes.keys.sorted() {

@@ -8,20 +8,21 @@ import Settings
 
 /// The `exec` probes of a group whose verdict on this node is out of date.
 struct StaleProbes: Hashable, Codable, Sendable {
-  /// The first and the latest attempt that was not made, by the name of the probe.
+  /// The times of the first and the latest skipped attempt, by the name of the probe.
   private var gaps: [String: ClosedRange<Instant>] = [:]
-  /// Since when a master has had a node to hand over to.
+  /// Since when this master has had a successor on which the stale probes run and pass.
   private var successorSince: Instant?
 
-  /// How long a master serves on an old verdict. That outlasts a package upgrade.
+  /// How long a master keeps serving on an outdated verdict. This is longer than a package upgrade takes.
   private static let patience: Duration = .seconds(60)
-  /// A repair of all hosts may reach the successor first, and is no reason to move.
+  /// How long the successor's probes must have passed before the group moves. An operator who repairs all hosts may
+  /// reach the successor first, which is no reason to move.
   private static let repairTime: Duration = .seconds(5)
 
   var isEmpty: Bool { gaps.isEmpty }
   var names: [String] { gaps.keys.sorted() }
 
-  /// Takes a result of this node's own service, after the probe has counted it.
+  /// Records whether a probe of this node's service was run or skipped. Call it after the verdict has been updated.
   mutating func note(_ outcome: ProbeOutcome, of probe: GroupHealth.Probe, at now: Instant) {
     let name: String = probe.specification.name
     if outcome.isEvidence {
@@ -41,7 +42,8 @@ struct StaleProbes: Hashable, Codable, Sendable {
     if case .exec = probe.kind { probe.consequence != .ignore } else { false }
   }
 
-  /// Whether these probes run and pass on another node. Releases before 0.4.0 run every program.
+  /// Whether the probes that are stale on this node run and pass on the node that sent `record`. Releases before 0.4.0
+  /// run every program.
   func pass(in record: GroupRecord, _ settings: GroupSettings) -> Bool {
     guard !record.failedHooks.hasStaleProbe, record.probeList ?? settings.probeList == settings.probeList else {
       return false
@@ -50,8 +52,8 @@ struct StaleProbes: Hashable, Codable, Sendable {
     return zip(settings.probes, verdicts).allSatisfy { gaps[$0.name] == nil || $1 == .passed }
   }
 
-  /// Notes whether a master has a successor. The wait is over when it is time to hand over. Only an attempt can end it,
-  /// so no timer is needed, and the move rests on a fresh refusal.
+  /// Returns `.over` when a master with a stale probe should hand over. Only a skipped attempt can end the wait, so no
+  /// timer is needed, and the group moves only if the program has just been refused again.
   mutating func review(hasSuccessor: Bool, masterSince: Instant, at now: Instant) -> Wait {
     guard !isEmpty else { return .pending }
     successorSince = hasSuccessor ? max(successorSince ?? now, masterSince) : nil

@@ -1,7 +1,7 @@
-// What a promotion waits for. A permit changes nothing by itself: the requester is a backup that would take over now,
-// or has been offered the group, and the answer is one more fact that the promotion needs. It counts only while the
-// reason for asking stands. So an answer that comes late, or never, or to an agent that has died meanwhile, can make no
-// master.
+// The permits that a backup needs before it becomes master: a majority, a pre-vote, and the `before-promote` hook. Only
+// a backup that would take over now, or has been offered the group, asks for them. A permit promotes nobody by itself,
+// and counts only while the reason for asking still holds. So an answer that comes late, or never, or to an agent that
+// has died meanwhile, cannot create a master.
 //
 // The peers see that a node waits for permits (`GroupRecord.isClaiming`), and leave the group alone meanwhile.
 
@@ -9,37 +9,37 @@ import Base
 import Settings
 
 enum Permit {
-  /// A majority of all nodes lets this one have the group, in this term.
+  /// A majority of the voters grants this node the group in the given term.
   case majority(UInt64)
-  /// These better nodes, which were waited for, have answered that they let this one go first. Their own wait may end
-  /// just now, as when all wait for a report of the same node.
+  /// These higher-ranked nodes have confirmed that this node may go first. They are asked because their own wait may
+  /// end at the same moment, as when all wait for a report from the same node.
   case preVote(of: Set<Int>)
   /// The `before-promote` hook, such as one that fences the old master, has no objection.
   case hook
 }
 
-/// The permits that are being asked for, or granted.
+/// The state of the permits that a backup needs for promotion: the peers' votes and the `before-promote` hook.
 struct Permits: Hashable, Codable, Sendable {
-  /// Since when this node asks its peers, for a pre-vote or a majority.
+  /// Since when this node has been asking its peers for a pre-vote or a majority; nil while it is not asking.
   private(set) var askedAt: Instant?
-  /// Until when this node leaves the votes to others that want the group as well.
+  /// Until when this node asks for no votes, so that a competing candidate can win them.
   private(set) var withdrawnUntil: Instant?
-  /// Whether a voter has refused this node the group: another node may have it.
+  /// Whether a voter has refused this node its vote, which suggests that another node has the group.
   var isRefused: Bool = false
   private(set) var hook: HookAnswer?
-  /// The pause after the hook refused.
+  /// The backoff after `before-promote` has refused.
   private(set) var pause = CoolDown()
 
   enum HookAnswer: Hashable, Codable, Sendable {
-    /// It runs; after this time its silence is a refusal.
+    /// The hook is running. If it has not ended by `until`, that counts as a refusal.
     case awaited(operation: UInt64, until: Instant)
     case granted
   }
 
-  /// Whether this node is about to take the group, and has the peers leave it alone.
+  /// Whether this node is about to take the group, and asks the peers not to take it meanwhile.
   var isClaiming: Bool { withdrawnUntil == nil && (hook != nil || askedAt != nil) }
 
-  /// Gives up what was asked for, and what was granted.
+  /// Abandons the pending requests for permits, and the permits already granted.
   mutating func drop(_ pass: inout Pass) {
     if isClaiming { pass.tellPeers() }
     (askedAt, hook, isRefused) = (nil, nil, false)
@@ -47,7 +47,7 @@ struct Permits: Hashable, Codable, Sendable {
 
   // MARK: Asking the peers
 
-  /// Begins to ask unless this node does already. Since when it does.
+  /// Begins to ask the peers for their votes, unless this node already does. Returns when the asking began.
   mutating func askPeers(since start: Instant, _ pass: inout Pass) -> Instant {
     if let askedAt { return askedAt }
     askedAt = start
@@ -60,19 +60,19 @@ struct Permits: Hashable, Codable, Sendable {
     if askedAt.take() != nil { pass.tellPeers() }
   }
 
-  /// Leaves the votes to others for a while.
+  /// Stops asking for votes until `end`, so that a competing candidate can win them.
   mutating func withdraw(until end: Instant, _ pass: inout Pass) {
     (askedAt, withdrawnUntil) = (nil, end)
     pass.tellPeers()
   }
 
-  /// Whether there was a withdrawal to end.
+  /// Lets this node ask for votes again. Returns whether it had withdrawn.
   @discardableResult
   mutating func endWithdrawal() -> Bool { withdrawnUntil.take() != nil }
 
   // MARK: The hook
 
-  /// The operation of the hook while it is waited for.
+  /// The operation number of the `before-promote` hook while its result is waited for; nil otherwise.
   var awaitedHook: UInt64? { if case .awaited(let operation, _)? = hook { operation } else { nil } }
 
   mutating func awaitHook(_ operation: UInt64, until end: Instant, _ pass: inout Pass) {
@@ -80,7 +80,7 @@ struct Permits: Hashable, Codable, Sendable {
     pass.tellPeers()
   }
 
-  /// Takes the hook's answer, if it is still waited for.
+  /// Records the result of `before-promote`, unless that run is no longer waited for.
   mutating func hookFinished(_ operation: UInt64, refusal: String?, in group: String, _ pass: inout Pass) {
     guard case .awaited(operation, let until) = hook else { return }
     if let refusal {
@@ -90,7 +90,7 @@ struct Permits: Hashable, Codable, Sendable {
     }
   }
 
-  /// Takes the hook's timeout for a refusal, and ends a pause that is over.
+  /// Treats a timeout of `before-promote` as a refusal, and ends the backoff after a refusal when its time is up.
   ///
   /// - Parameter isAlone: Whether no other host could hold the group.
   mutating func expireHook(isAlone: Bool, _ settings: GroupSettings, _ pass: inout Pass) -> RuleResult {
@@ -106,10 +106,10 @@ struct Permits: Hashable, Codable, Sendable {
     return .changed
   }
 
-  /// Forgets the hook's refusals, and the pause after them.
+  /// Resets the backoff that refusals by `before-promote` have caused.
   mutating func forgetRefusals() { pause = CoolDown() }
 
-  /// Stays a backup for a while, so that another node can take over.
+  /// Records a refusal by `before-promote`. This node then stays backup for a while, so that another can take over.
   private mutating func refuse(_ cause: String, in group: String, _ pass: inout Pass) {
     hook = nil
     pause.refuse(because: cause, at: pass.now)

@@ -3,17 +3,17 @@
 import Base
 import Settings
 
-/// How far this node is from taking a group.
+/// This node's progress towards becoming master of a group.
 struct Promotion: Hashable, Codable, Sendable {
   /// Nil while this node is ineligible.
   private(set) var candidacy: Candidacy?
   var permits = Permits()
-  /// When the group may move, while many others do.
+  /// The time reserved for this group's move, when many groups move at once and are rate-limited.
   private var slot: Instant?
 
   var isPaced: Bool { slot != nil }
 
-  /// Stands for election with a rank; nil withdraws.
+  /// Makes this node a candidate with the given rank, or ends its candidacy if the rank is nil.
   mutating func stand(with rank: Rank?, at now: Instant) {
     candidacy = rank.map { rank in
       let former: Instant? = candidacy.flatMap { $0.rank.lacking <= rank.lacking ? $0.since : nil }
@@ -21,7 +21,8 @@ struct Promotion: Hashable, Codable, Sendable {
     }
   }
 
-  /// Reserves a time for a move unless there is one. `reviewSlot` sets its alarm.
+  /// Reserves a rate-limited time slot for the move unless it has one, and returns `.over` once that time has come.
+  /// `reviewSlot` sets the timer.
   mutating func waitForSlot(of move: Pacer.Move, _ safety: Safety, _ pass: inout Pass) -> Wait {
     if slot == nil { slot = pass.outbox.pacer.reserve(move, safety, at: pass.now) }
     return slot.map { pass.now < $0 } == true ? .pending : .over

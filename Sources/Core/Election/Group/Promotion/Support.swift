@@ -1,6 +1,6 @@
 import Base
 
-/// Some of the nodes, by their positions; a cluster has 16 at most.
+/// A set of node indices, as a bit mask. A cluster has at most 16 nodes.
 struct NodeSet: Hashable, Codable, Sendable {
   private var bits: UInt16 = 0
 
@@ -10,9 +10,9 @@ struct NodeSet: Hashable, Codable, Sendable {
 
 /// The voters that grant a group to this node.
 struct Support: Hashable, Codable, Sendable {
-  /// The nodes that have promised it to this one, which may be among them.
+  /// The nodes that have promised their vote to this node, possibly including itself.
   var nodes = NodeSet()
-  /// The lease under which the arbiter has granted it.
+  /// The ID of the etcd lease under which the arbiter has granted its vote; nil without that vote.
   var arbiterLease: UInt64?
 
   /// Until when the arbiter's vote counts; nil when it does not.

@@ -2,23 +2,23 @@
 
 import Base
 
-/// How the voters of a group stand, as far as one node knows.
+/// The state of a group's quorum votes, as far as one node knows it.
 package struct VoteStatus: Hashable, Sendable {
   /// How many votes a master needs.
   package let majority: Int
-  /// Whether it needs them as yet: not before all voters know that they are asked.
+  /// Whether the master needs a majority yet. It does not until all voters know that the group uses a quorum.
   package let isInForce: Bool
-  /// Whether this node makes no promise until all others have its configuration.
+  /// Whether this node withholds its vote until all other nodes have the same configuration.
   package let isSuspended: Bool
-  /// The position of the node that this one has promised the group to, if any.
+  /// The index of the node to which this node has promised its vote, if any.
   package let promisedTo: Int?
   package let others: [Voter]
-  /// What an arbiter outside of the cluster has said; nil where there is none.
+  /// The state of etcd's vote; nil if no arbiter is configured.
   package let arbiter: ArbiterAnswer?
 
-  /// How this node stands with the arbiter.
+  /// The state of this node's request for the arbiter's vote.
   package enum ArbiterAnswer: Hashable, Sendable {
-    /// The nodes decide without it.
+    /// This node has not asked for the arbiter's vote, since it does not need it.
     case notAsked
     case awaited
     case withheld(by: String)
@@ -27,21 +27,21 @@ package struct VoteStatus: Hashable, Sendable {
 
   /// Another node, as a voter.
   package struct Voter: Hashable, Sendable {
-    /// Its position.
+    /// The voter's index in the list of nodes.
     package let node: Int
     package let answer: Answer
   }
 
-  /// What a voter has said last.
+  /// A voter's latest answer to this node.
   package enum Answer: Hashable, Sendable {
-    /// It is not heard.
+    /// This node has no two-way contact with the voter.
     case silent
-    /// It does not know that it is asked.
+    /// The voter does not know that the group uses a quorum.
     case unaware
-    /// It has promised the group to another node, or to none.
+    /// The voter has promised its vote to another node, or to none.
     case withheld
-    /// It has promised the group to this node; until when that counts, unless it says so again. Nil where it is asked
-    /// again only when its vote is needed.
+    /// The voter has promised its vote to this node. The vote counts until `until` unless it is renewed. That is nil if
+    /// it has run out, as for a voter that is asked again only when its vote is needed.
     case granted(until: Instant?)
   }
 }

@@ -1,9 +1,9 @@
 // Quorum: a group has a master only while a majority of all nodes lets it, so a partition can have no second one.
 //
-// Every node is a voter. It promises a group to one node, and to no other for as long as it hears that node and that
-// node wants the group; and after it was last heard, for as long as a lease may run. A master's lease is counted from
-// when it *sent* what a majority has heard since. So its lease is over before any promise is. Any two majorities have a
-// voter in common.
+// Every node is a voter. It promises its vote for a group to one node, and keeps that promise while it hears that node
+// and that node wants the group, and for the length of a lease after it last heard that node. A master counts its lease
+// from when it *sent* the heartbeat that a majority has acknowledged, so the lease expires before any promise does. Any
+// two majorities have a voter in common.
 //
 // Docs/Design/Quorum.md has the argument for each rule.
 
@@ -12,71 +12,71 @@ import Etcd
 import Heartbeats
 import Settings
 
-/// Whether a group's voters know that they are asked.
+/// Whether all voters know that the group uses a quorum, which decides whether the quorum is enforced.
 enum QuorumActivation: Hashable, Codable, Sendable {
-  /// As far as is known: since this node has had the group, no node has said otherwise.
+  /// The quorum is presumed to be in force: no node has reported otherwise since this node loaded the group.
   case assumed
-  /// Some do not, since a configuration is just changing, or an older release runs. A master needs no majority until
-  /// all do.
+  /// Some nodes do not vote, because a configuration change is under way or an older release runs. A master needs no
+  /// majority until all nodes vote.
   case incomplete
-  /// All have said so.
+  /// All nodes have reported that they vote.
   case complete
 }
 
-/// The arbiter's vote, since this node wants it for a group.
+/// This node's request for the arbiter's vote on a group, and the answer.
 struct ArbiterVote: Hashable, Codable, Sendable {
   let claim: UInt64
   /// The term in which this node would be master.
   var term: UInt64
-  /// The lease under which it was granted.
+  /// The ID of the etcd lease under which the vote was granted; nil while it is not granted.
   var lease: UInt64?
-  /// The node that has the vote instead.
+  /// The other node that holds the arbiter's vote, if the request was refused.
   var holder: String?
-  /// Since when the nodes would be a majority without it.
+  /// Since when the nodes' votes have been a majority without the arbiter's.
   var isSpareSince: Instant?
 }
 
-/// One group's votes on this node: the one that it gives, and those that it has.
+/// One group's quorum votes on this node: the vote that it gives, and the votes that it has received.
 ///
-/// It stands beside the kind of election, since a node whose own file needs no quorum goes on voting for peers whose
-/// files do.
+/// This is separate from `ElectionProtocol`, since a node whose own configuration needs no quorum still votes for peers
+/// whose configuration does.
 struct Voting: Hashable, Codable, Sendable {
   enum Role: Equatable {
     case master
-    /// It asks for permits; another node may go first.
+    /// This node asks for votes. `isOutbid` is true if another candidate should go first.
     case candidate(isOutbid: Bool)
     case voter
   }
 
-  /// A promise: of all that may want the group, this node has it.
+  /// This node's promise to vote for `node`, and for no other candidate.
   private struct Vote: Hashable, Codable, Sendable {
     let node: Int
-    /// The promise is not repeated any more, and stands until then; nil while it is repeated in each heartbeat.
+    /// When a promise that is no longer renewed expires; nil while each heartbeat renews it.
     var ends: Instant?
   }
 
   var activation: QuorumActivation = .assumed
   private var vote: Vote?
-  /// The vote of an arbiter outside of the cluster, while it is wanted.
+  /// The state of etcd's vote; nil unless this node wants that vote.
   private(set) var arbiterVote: ArbiterVote?
 
   // MARK: As a voter
 
-  /// The node that has this one's vote.
+  /// The index of the node to which this node has promised its vote.
   var promisedTo: Int? { vote?.node }
 
-  /// Whether this node tells another one that it has this one's vote.
+  /// Whether this node's heartbeats grant its vote to the given node.
   func grants(to node: Int) -> Bool { vote.map { $0.node == node && $0.ends == nil } ?? false }
 
-  /// Passes the vote on with a release, so that the successor need not ask for it.
+  /// Gives this node's vote to the successor when it releases the group, so that the successor need not ask for it.
   mutating func pass(to successor: Int) { vote = Vote(node: successor) }
 
-  /// Follows a reload that gives the nodes other positions.
+  /// Updates the stored node index after a reload has reordered the nodes.
   mutating func movePeers(to position: (Int) -> Int?) {
     vote = vote.flatMap { vote in position(vote.node).map { Vote(node: $0, ends: vote.ends) } }
   }
 
-  /// Gives this node's vote to a node that wants the group, unless it is given.
+  /// Ends this node's promise if it has run out, and gives a free vote to a node that wants the group.
   mutating func cast(as role: Role, _ safety: Safety, _ peers: inout PeerTable, _ pass: inout Pass) {
     // Release the etcd vote unless this node is master or candidate.
     if role == .voter { arbiterVote = nil }
@@ -95,7 +95,7 @@ struct Voting: Hashable, Codable, Sendable {
     pass.tellPeers()
   }
 
-  /// Follows a promise, which is over once its holder can no longer count on it.
+  /// Returns `.over` once the node that holds this node's vote can no longer count on it, so that the vote is free.
   private mutating func reviewPromise(
     _ vote: Vote,
     as role: Role,
@@ -104,9 +104,10 @@ struct Voting: Hashable, Codable, Sendable {
     _ pass: inout Pass
   ) -> Wait {
     if vote.node == pass.here { return role == .voter ? .over : .pending }
-    // A node that is dead was silent for longer than its lease, or has said that it holds nothing.
+    // A dead holder has been silent for longer than its lease, or has reported that it holds no VIPs.
     guard pass.context.peers[vote.node].isAlive else { return .over }
-    // A live one may have been silent for as long, if it did not need this vote. Then another candidate may have it.
+    // A live holder that did not need this vote may also have been silent for a whole lease. The vote may then go to
+    // another candidate.
     if Self.candidates(peers, quorum, pass.context).contains(where: { $0 != vote.node }),
       let end = quorum.leaseEnds[vote.node], pass.wait(for: .vote, until: end) == .over
     {
@@ -124,7 +125,7 @@ struct Voting: Hashable, Codable, Sendable {
     return isOneWay ? pass.wait(for: .vote, until: ends) : .pending
   }
 
-  /// The peers that want the group, hear this node, and have said so within a lease.
+  /// Returns the peers that want the group, have two-way contact, and were heard within the length of a lease.
   private static func candidates(_ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> [Int] {
     peers.indices.filter { node in
       context.peers[node].isTwoWay && peers[node].record?.wantsGroup == true && !peers[node].isOverruled
@@ -150,18 +151,20 @@ struct Voting: Hashable, Codable, Sendable {
 
   struct Count {
     let isMajority: Bool
-    /// How many voters that are heard have not answered yet.
+    /// The number of voters with two-way contact that have not answered yet.
     let open: Int
-    /// Whether the nodes are no majority even with those.
+    /// Whether the nodes' votes fall short of a majority even if all outstanding answers are yes.
     let isUnwinnable: Bool
-    /// Whether any has answered no. An overruled rival does not count: it must be the one to withdraw.
+    /// Whether any voter has refused. A rival that the `handover-only` list excludes does not count, since that rival
+    /// must be the one to withdraw.
     let isRefused: Bool
   }
 
-  /// Counts the votes for a request. Each voter must have answered after it heard this one: a vote granted to an
-  /// earlier request, it may have promised to another node since.
+  /// Counts the votes for the request made at `start`. A vote counts only if the voter answered after it heard this
+  /// request, since a vote for an earlier request may have gone to another node meanwhile.
   func count(since start: Instant, _ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> Count {
-    // And lately: a voter is bound for a lease from then, and the kernel has one quorum lease for all groups.
+    // Votes must also be recent: a voter is bound for only one lease after its answer, and the kernel has one quorum
+    // lease for all groups.
     let lease: Duration = quorum.voteTiming.timing.heldLease
     let oldest: Instant = context.now - quorum.voteTiming.oldestVote
     let latest: Instant = max(start, oldest, quorum.quorumLeaseEnds.map { $0 - lease } ?? start)
@@ -183,7 +186,7 @@ struct Voting: Hashable, Codable, Sendable {
     )
   }
 
-  /// The voters that grant the group to this node, whose position is `here`.
+  /// Returns the voters that grant the group to this node, whose index is `here`.
   func support(of here: Int, _ peers: PeerTable) -> Support {
     var support = Support(arbiterLease: arbiterVote?.lease)
     if vote?.node == here { support.nodes.insert(here) }
@@ -198,11 +201,11 @@ struct Voting: Hashable, Codable, Sendable {
     return nodes
   }
 
-  /// What the peers' reports say of whether all voters know that they are asked; nil when they say nothing new.
+  /// Returns the quorum's new activation state according to the peers' reports; nil if it is unchanged.
   ///
-  /// A peer that does not vote suspends a quorum that no file asks for in words. So an upgrade changes nothing before
-  /// the last node has it, and neither does the way back. Where a file does ask, it may not have reached all nodes yet:
-  /// a node that has just started finds that out from all the others together.
+  /// A quorum that is only the default is suspended while any peer does not vote. So an upgrade changes nothing until
+  /// the last node has it, and a downgrade is equally safe. An explicitly configured quorum may not have reached all
+  /// nodes yet, which a starting node finds out once all the others have reported.
   func nextActivation(_ peers: PeerTable, isDefault: Bool) -> QuorumActivation? {
     let records: [GroupRecord] = peers.compactMap(\.record)
     let allVote: Bool = records.count(where: \.votes) == peers.count - 1
@@ -222,8 +225,8 @@ struct Voting: Hashable, Codable, Sendable {
 
   mutating func releaseArbiter() { arbiterVote = nil }
 
-  /// Releases the arbiter's vote once the nodes have been a majority without it for a while: a link that flaps costs
-  /// the arbiter a change each time. Whether it did.
+  /// Releases the arbiter's vote once the nodes have been a majority without it for 2 s, and returns whether it did.
+  /// The delay keeps a flapping link from causing a write to etcd each time.
   mutating func releaseArbiter(ifSpare isSpare: Bool, at now: Instant) -> Bool {
     let start: Instant? = isSpare ? arbiterVote?.isSpareSince ?? now : nil
     arbiterVote?.isSpareSince = start
@@ -232,9 +235,9 @@ struct Voting: Hashable, Codable, Sendable {
     return true
   }
 
-  /// Takes the arbiter's answer.
+  /// Records the arbiter's answer to this node's current request.
   ///
-  /// - Returns: The term of a grant: no node has been promised the group in it before.
+  /// - Returns: If the vote was granted, its term, in which no node has been granted the group before. Otherwise nil.
   mutating func hear(_ news: ArbiterNews) -> UInt64? {
     switch news {
     case .granted(_, let request, let lease, let term) where arbiterVote?.claim == request:
@@ -253,6 +256,6 @@ struct Voting: Hashable, Codable, Sendable {
 extension GroupRecord {
   /// Whether the sender is master, or is about to be.
   fileprivate var wantsGroup: Bool { state == .master || isClaiming }
-  /// Whether it counts the votes that it has: a successor does from when it is ready.
+  /// Whether the sender relies on its votes: as master, as candidate, or as a successor that has reported ready.
   fileprivate var needsVotes: Bool { wantsGroup || handover == .ready }
 }

@@ -7,14 +7,15 @@ import Settings
 
 /// When this node joins an anycast group, and when it leaves.
 struct AnycastElection: Hashable, Codable, Sendable {
-  /// What a node that serves is to do.
+  /// The next action of a node that serves an anycast group.
   enum Course: Equatable {
     case serve
-    /// It serves in spite of maintenance or its probes, since no better node would.
+    /// The node keeps serving in spite of maintenance or failing probes, since no better node would serve.
     case keep(Ineligibility)
-    /// Its routes are withdrawn, and it answers whatever the routers still send.
+    /// The node has withdrawn its routes, and still answers the traffic that the routers send meanwhile.
     case linger(Ineligibility)
-    /// It serves until its peers confirm that they do. Nodes that fail together would else rely on each other.
+    /// The node serves until its peers confirm that they do. Otherwise nodes that fail together would each rely on the
+    /// other.
     case ask(Ineligibility)
     case release(Ineligibility)
   }
@@ -23,13 +24,13 @@ struct AnycastElection: Hashable, Codable, Sendable {
   private var withdrawnAt: Instant?
   /// Whether this node has served in spite of its probes since they last passed.
   private var hasKept: Bool = false
-  /// Since when this node is unhealthy and not needed, with `when-all-fail: keep`.
+  /// Since when this unhealthy node is no longer needed because another node serves, with `when-all-fail: keep`.
   private var relievedAt: Instant?
   private(set) var observed: ObservedMaster
 
   /// The time that routers get to follow a withdrawal, unless `drain` says otherwise.
   private static let routerDelay: Duration = .seconds(1)
-  /// How long the first verdicts on real servers are waited for at most.
+  /// The longest time that a joining node waits for the first probe verdicts on its real servers.
   private static let longestWarmUp: Duration = .seconds(10)
 
   init(observed: ObservedMaster) { self.observed = observed }
@@ -38,25 +39,26 @@ struct AnycastElection: Hashable, Codable, Sendable {
   /// Whether this node has withdrawn, or will once its peers have confirmed that they serve.
   var isLeaving: Bool { isWithdrawing || relievedAt != nil }
 
-  /// The withdrawal as a drain, whose connections are not counted.
+  /// Returns the time after a route withdrawal as a drain without a connection count; nil unless routes are withdrawn.
   func overlap(_ settings: GroupSettings) -> DrainStatus? {
     withdrawnAt.map { DrainStatus(since: $0, deadline: $0 + Self.lingerTime(settings), connections: nil) }
   }
 
-  /// Where another daemon exports the VIPs, their removal is the withdrawal.
+  /// Returns how long the VIPs stay after the routes are withdrawn. That is zero without `bgp`, where another daemon
+  /// exports the VIPs and removing them is the withdrawal.
   private static func lingerTime(_ settings: GroupSettings) -> Duration {
     settings.delivery.bgp == nil ? .zero : settings.delivery.drainOrOverlap ?? routerDelay
   }
 
-  /// Whether a report is that of a node which serves and is not about to stop.
+  /// Whether the record's sender serves the group and is not about to withdraw.
   static func isServing(_ record: GroupRecord?) -> Bool {
     guard let record, record.state == .master else { return false }
     return record.isEligible || record.reason == Reason.ineligible(.maintenance).code
   }
 
-  /// Whether a report is that of a node which serves in spite of its probes, and is not in maintenance.
+  /// Whether the record's sender serves in spite of failing probes, and is not in maintenance.
   private static func isKeeping(_ record: GroupRecord?) -> Bool {
-    // The code is the same for every cause.
+    // `keptThough` has the same wire code for every cause, so the argument is arbitrary.
     record?.reason == Reason.keptThough(.maintenance).code
   }
 
@@ -65,13 +67,13 @@ struct AnycastElection: Hashable, Codable, Sendable {
   enum Joining {
     case now(Reason)
     case after(Alarm, Instant)
-    /// A master whose file still says `failover` counts on being the only one.
+    /// This node may not join: a master whose configuration still says `failover` counts on being the only one.
     case blocked
   }
 
-  /// When an eligible backup begins to serve. It waits only while clients have another node.
+  /// Returns when an eligible backup may begin to serve. Damping and warm-up delay it only while another node serves.
   ///
-  /// - Parameter start: Since when it has been a backup.
+  /// - Parameter start: When this node became a backup.
   static func joining(
     since start: Instant,
     dampedUntil: Instant?,
@@ -85,7 +87,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
       return .blocked
     }
     guard masters.contains(where: { isServing(peers[$0].record) }) else { return .now(.noMaster) }
-    // Each loss has made the routers rehash twice.
+    // A flapping node is damped, since each time that it leaves and rejoins the routers rehash connections twice.
     if let dampedUntil, context.now < dampedUntil { return .after(.damping, dampedUntil) }
     // With a dead server in its table, this balancer would hash connections differently from the others.
     if settings.probesServers, !context.probedGroups.contains(WireID(name: settings.name)),
@@ -130,8 +132,9 @@ struct AnycastElection: Hashable, Codable, Sendable {
       ? .linger(cause) : .release(cause)
   }
 
-  /// Whether no other member would serve what this one does. Of several in maintenance, the greatest address stays. A
-  /// group's only member shares its VIPs with other clusters, of which nothing is known.
+  /// Whether this node must stay despite maintenance, because no other node would serve its VIPs. Of several nodes in
+  /// maintenance, the one with the greatest address stays. A group's only member may leave, since it shares its VIPs
+  /// with other clusters, of which nothing is known.
   private static func isLast(lacking: Int, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> Bool {
     !peers.members(of: settings, context).isEmpty
       && !peers.masters(context).contains { node in
@@ -141,8 +144,9 @@ struct AnycastElection: Hashable, Codable, Sendable {
       }
   }
 
-  /// Whether no healthy member serves what this one does; in maintenance, an unhealthy one that stays will do. A node
-  /// that hears no member may be cut off, and does not begin to keep the group.
+  /// Whether this unhealthy node must keep serving, because no healthy node serves its VIPs. In maintenance, it also
+  /// leaves them to another unhealthy node. A node that hears no other member may be cut off, and does not begin to
+  /// keep the group.
   private func isNeededUnhealthy(lacking: Int, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context)
     -> Bool
   {
@@ -154,11 +158,11 @@ struct AnycastElection: Hashable, Codable, Sendable {
     }
   }
 
-  /// Puts off the withdrawal until the routers surely have another route; nil once they do.
+  /// Delays the withdrawal until the routers surely have another node's route. Returns nil once this node may withdraw.
   private mutating func awaitRelief(_ cause: Ineligibility, _ peers: PeerTable, _ pass: inout Pass) -> Course? {
     let start: Instant = relievedAt ?? pass.now
     relievedAt = start
-    // A node that has recovered reports being master before it announces.
+    // A recovered node reports being master before it announces its routes, so the routers need more time.
     if hasKept, !pass.context.isInMaintenance, pass.wait(for: .routes, until: start + Self.routerDelay) == .pending {
       return .keep(cause)
     }
@@ -168,14 +172,14 @@ struct AnycastElection: Hashable, Codable, Sendable {
     return isUnconfirmed ? .ask(cause) : nil
   }
 
-  /// Records that the VIPs are gone.
+  /// Resets the withdrawal state after the VIPs have been removed from this host.
   mutating func stop() { (withdrawnAt, relievedAt, hasKept) = (nil, nil, false) }
 
   // MARK: The journal
 
-  /// Notes one node that serves, for as long as it does, and that none does.
+  /// Logs one peer that serves the group, and another only when that one stops. Also logs when no node serves.
   ///
-  /// - Parameter isWatching: Whether this node neither listens nor serves.
+  /// - Parameter isWatching: Whether this node is neither in `init` nor serving.
   mutating func reviewObserved(isWatching: Bool, _ group: String, _ peers: PeerTable, _ pass: inout Pass) {
     guard isWatching else { return observed = .unknown }
     let servers: [Int] = peers.masters(pass.context)

@@ -1,17 +1,17 @@
 // How a group's master is elected: by heartbeats, by VRRP, or with anycast not at all. Addresses, probes, hooks,
-// permits and the guards of the start are the same for all, and stand outside.
+// permits and the checks at startup are the same for all three, and are handled elsewhere.
 
 import Base
 import Settings
 import VRRP
 
-/// The kind of a group's election, with what only that kind needs.
+/// A group's election protocol, with the state that only that protocol needs.
 enum ElectionProtocol: Hashable, Codable, Sendable {
   case native(NativeElection)
   case vrrp(VRRPElection)
   case anycast(AnycastElection)
 
-  /// - Parameter observed: What the journal was told before a reload, which is not told again.
+  /// - Parameter observed: The master that was logged before a reload, so that it is not logged again.
   init(_ settings: GroupSettings, observed: ObservedMaster = .unknown) {
     if let vrrp = settings.vrrp {
       self = .vrrp(VRRPElection(vrrp, observed: observed))
@@ -30,7 +30,7 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether a reload needs a new election.
+  /// Whether a reload changes the protocol or the VRRP settings, so that the election state must be replaced.
   static func differs(_ old: GroupSettings, _ new: GroupSettings) -> Bool {
     old.vrrp != new.vrrp || old.delivery.isAnycast != new.delivery.isAnycast
   }
@@ -39,10 +39,10 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
 
   var anycast: AnycastElection? { if case .anycast(let anycast) = self { anycast } else { nil } }
 
-  /// Whether a master has withdrawn its routes, and is about to let go.
+  /// Whether an anycast master has withdrawn its routes, and is about to remove its VIPs.
   var isWithdrawing: Bool { anycast?.isWithdrawing ?? false }
 
-  /// Changes a VRRP election; nil for another kind.
+  /// Applies `change` to the VRRP state. Does nothing and returns nil if the group does not use VRRP.
   @discardableResult
   mutating func updateVRRP<Result>(_ change: (inout VRRPElection) -> Result) -> Result? {
     guard case .vrrp(var vrrp) = self else { return nil }
@@ -56,15 +56,15 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
   /// Why this host cannot take part in the election; nil when it can.
   var fault: String? { if case .vrrp(let vrrp) = self { vrrp.fault } else { nil } }
 
-  /// The master that VRRP has elected, unless that is this host.
+  /// Returns the address of the VRRP master; nil if that is this host, none is known or the group does not use VRRP.
   func router(at now: Instant) -> IPAddress? {
     if case .vrrp(let vrrp) = self { vrrp.router.master(at: now) } else { nil }
   }
 
-  /// Restarts listening: earlier silence is no evidence.
+  /// Restarts VRRP's master-down timer, so that earlier silence does not count towards a takeover.
   mutating func listen(at now: Instant) { updateVRRP { $0.router.listen(at: now) } }
 
-  /// Records that the addresses are gone.
+  /// Tells the VRRP or anycast election that the VIPs have been removed from this host.
   mutating func stop(_ settings: GroupSettings, _ pass: inout Pass) {
     updateVRRP { $0.stop(settings, &pass) }
     guard var anycast else { return }
@@ -76,7 +76,7 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
 /// The master as last journaled; it decides nothing. Nodes track it in every state, since an ineligible node is the one
 /// that can tell how long the group had no master.
 enum ObservedMaster: Hashable, Codable, Sendable {
-  /// Nothing was noted: this node listens, or holds the group itself.
+  /// No master has been logged, because this node is in `init`, is master itself or cannot tell.
   case unknown
   case held(by: Int)
   case heldByRouter(IPAddress)

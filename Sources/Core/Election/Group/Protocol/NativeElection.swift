@@ -14,21 +14,22 @@ struct NativeElection: Hashable, Codable, Sendable {
 
   // MARK: Pings
 
-  /// Whether a node that may ping has a reason to.
+  /// Whether this node should ping the VIPs to find a master that is alive but not heard.
   ///
   /// - Parameter former: The last master, if this node is a candidate to follow it.
   func needsPing(after former: Int?, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> Bool {
     if let master = peers.incumbent(context) { return context.suspects.contains(master) && ping?.vacantSince == nil }
     guard !peers.silentMembers(of: settings, context).isEmpty else { return false }
-    // A master's notice of release is trusted. But a node that cannot take over now may miss its unheard return.
+    // A master that has announced its stop or death needs no ping. But pings that have begun go on, since a node that
+    // cannot take over yet may not hear that master return.
     guard let former, ping?.vacantSince == nil else { return true }
     let status: PeerStatus = context.peers[former]
     return !status.isAlive && status.death != .shutdownNotice && status.death != .obituary
   }
 
-  /// Begins the pings or goes on with them, and ends their waits.
+  /// Starts or continues pinging the VIPs, and handles the timeouts of unanswered pings.
   ///
-  /// - Parameter isListening: Whether a master may still be about to be heard.
+  /// - Parameter isListening: Whether this node is still waiting for a master's first heartbeat.
   mutating func keepPinging(
     _ group: WireID,
     isListening: Bool,
@@ -67,7 +68,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     {
       pass.emit(.pingVIPs(group: group, addresses, askedAt: pass.now, echoSince: since))
     }
-    // This may have been the last question that a wait needed.
+    // This ping may be the last one that a takeover had to wait for, so the group is evaluated again right away.
     if ping?.holdsBack == true { pass.alarms.set(.ping, at: pass.now + .milliseconds(1)) }
     if let next = ping?.schedule(pass.context, &pass.outbox.pings) { pass.alarms.set(.ping, at: next) }
   }
@@ -80,7 +81,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     pass.journal(.heartbeatsBlocked(group: settings.name, node: unheardMaster(settings, peers, pass.context)))
   }
 
-  /// The nodes of which one serves the VIPs unheard; empty if none is known to.
+  /// Returns the silent nodes of which one must be answering pings to the VIPs; empty unless the VIPs answer.
   func unheardMasters(_ settings: GroupSettings, _ peers: PeerTable, _ context: Context) -> [Int] {
     guard let ping, ping.isConfirmed else { return [] }
     return ping.answerer.flatMap { context.names.firstIndex(of: $0) }.map { [$0] }
@@ -91,8 +92,8 @@ struct NativeElection: Hashable, Codable, Sendable {
     unheardMasters(settings, peers, context).map { context.names[$0] }.joined(separator: " or ")
   }
 
-  /// How long better nodes that are not heard either get to take over first, and to be found by a ping. Only their
-  /// configured priorities are known.
+  /// Returns the extra wait that lets silent nodes of higher rank take over first, and be found by a ping. They are
+  /// ranked by their configured priorities, since nothing else is known of them.
   private static func turnAmongSilent(
     besides master: String?,
     _ settings: GroupSettings,
@@ -110,7 +111,7 @@ struct NativeElection: Hashable, Codable, Sendable {
 
   /// Journals a change of master, or a vacancy once a takeover should have been over.
   ///
-  /// - Parameter isWatching: Whether this node neither listens nor is master.
+  /// - Parameter isWatching: Whether this node is neither in `init` nor master.
   mutating func reviewObserved(
     isWatching: Bool,
     _ group: String,
@@ -126,7 +127,7 @@ struct NativeElection: Hashable, Codable, Sendable {
         .masterSeen(group: group, node: pass.context.names[holder], term: peers[holder].record?.term ?? 0)
       )
     }
-    // Another node, out of hearing, may have the votes, or answer pings.
+    // If votes are refused or the VIPs answer pings, an unheard node may be master, so no vacancy is logged.
     guard !promotion.permits.isRefused, ping?.isBlocked != true else { return observed = .unknown }
     var start: Instant = pass.now
     if case .vacant(let since, let isNoted) = observed {
@@ -136,7 +137,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     let end: Instant = start + max(Timing.vacancy, pass.context.timing.detectionTime() * 2) + pass.context.pacing
     observed = .vacant(since: start, isNoted: pass.now >= end)
     if pass.now >= end { return pass.journal(.vacant(group: group, for: pass.now - start)) }
-    // A candidate looks at the group often enough.
+    // A candidate is evaluated often enough without this timer.
     if promotion.candidacy == nil { pass.wait(for: .vacancy, until: end) }
   }
 }

@@ -1,27 +1,28 @@
 // Tells blocked heartbeats from a dead master: the gate stops a host from answering once its lease is over, so a VIP
 // that still answers then has a live master. Docs/Design/Detection.md describes the rules.
 //
-// Unanswered pings are counted as well as timed, since an agent that was away has asked nothing.
+// Unanswered pings are counted as well as timed, since a stalled agent sends none while the time passes.
 
 import Base
 import Settings
 
-/// The pings of one group, for as long as its master is not heard.
+/// The state of pinging one group's VIPs, for as long as its master is not heard.
 struct VIPPing: Hashable, Codable, Sendable {
-  /// What the answers mean for a takeover.
+  /// What the answers to the pings mean for a takeover.
   enum Stage: Hashable, Codable, Sendable {
     /// The master's lease may still run, so an answer proves nothing.
     case early
-    /// The lease is over, and early pings were answered or their echo may be on its way: the takeover waits for one
-    /// more.
+    /// The master's lease has expired, but earlier pings were answered or a reply may be on its way, so the takeover
+    /// waits for further pings.
     case deciding
-    /// The VIP has been served since then. It is not confirmed where only the scouts' answers suggest that.
+    /// The VIP still answered at `since`, after the master's lease, so a takeover is blocked. `isConfirmed` is false if
+    /// that is only inferred from the pings of other groups, the scouts.
     case blocked(since: Instant, isConfirmed: Bool)
-    /// Nothing stands against a takeover.
+    /// The pings have gone unanswered, so they do not delay a takeover.
     case unanswered
   }
 
-  /// When the last questions were asked that were answered on one interface.
+  /// The send times of the latest pings that got an ARP or neighbour reply, and an ICMP echo reply, on one interface.
   private struct Answers: Hashable, Codable {
     let interface: String
     var resolved: Instant?
@@ -29,21 +30,21 @@ struct VIPPing: Hashable, Codable, Sendable {
   }
 
   private(set) var stage: Stage = .early
-  /// Since when no lease of the silent master can run.
+  /// Since when the silent master's lease has certainly expired; nil before that.
   private(set) var vacantSince: Instant?
-  /// The node that answered last; nil if none did, or for the virtual MAC address.
+  /// The node that answered the last ping; nil if none did, or if the answer came from the virtual MAC address.
   private(set) var answerer: String?
-  /// Whether it asks without pacing, as it does until a takeover is decided.
+  /// Whether this group is one of the few that ping without a rate limit, which lasts until a takeover is decided.
   private(set) var isScout: Bool
   private let startedAt: Instant
   private var answers: [Answers] = []
-  /// When the last few questions were asked.
+  /// The send times of the last few pings.
   private var questions: [Instant] = []
-  /// How many were asked since the last answer or the end of the lease.
+  /// The number of pings sent since the last answer or since the master's lease expired.
   private var attempts: Int = 0
   private var slot: Instant?
 
-  /// So many questions in a row must be unanswered.
+  /// The number of consecutive pings that must go unanswered before a takeover.
   static let burst: Int = 5
 
   init(isScout: Bool, at now: Instant) { (self.isScout, startedAt) = (isScout, now) }
@@ -51,10 +52,10 @@ struct VIPPing: Hashable, Codable, Sendable {
   /// Whether a takeover has to wait.
   var holdsBack: Bool { stage == .deciding || isBlocked }
   var isBlocked: Bool { if case .blocked = stage { true } else { false } }
-  /// Whether this group's own VIPs were seen to be served.
+  /// Whether this group's own VIPs have answered a ping after the master's lease expired.
   var isConfirmed: Bool { if case .blocked(_, true) = stage { true } else { false } }
 
-  /// When the last question was asked that was answered on every interface.
+  /// The send time of the latest ping that got an echo reply on every interface.
   var echoedAt: Instant? { oldest(answers.map(\.echoed)) }
   private var resolvedAt: Instant? { oldest(answers.map(\.resolved)) }
 
@@ -98,9 +99,9 @@ struct VIPPing: Hashable, Codable, Sendable {
 
   // MARK: Conclusions
 
-  /// Ends a wait whose time is up.
+  /// Moves to the next stage if the pings have gone unanswered for long enough.
   ///
-  /// - Parameter turn: How much longer than the best silent node this one waits.
+  /// - Parameter turn: The extra wait that lets silent nodes of higher rank take over first.
   /// - Returns: When the present wait ends; nil if there is none, or if more pings must go unanswered first.
   mutating func expire(turn: Duration, _ context: Context, _ budget: PingBudget) -> Instant? {
     guard let end = deadline(turn: turn, context, budget) else { return nil }
@@ -122,7 +123,7 @@ struct VIPPing: Hashable, Codable, Sendable {
       guard questions.count == Self.burst, let first = questions.first, first > since else { return nil }
       let detection: Duration = context.timing.detectionTime(roundTrip: context.roundTrip)
       let resolved: Instant = max(resolvedAt ?? since, since)
-      // The last answer may have rested on an older echo.
+      // Echo replies are reused for up to `echoAge`, so the last reply may be that much older than `since`.
       var end: Instant = since + max(Timing.echoTimeout - Timing.echoAge, detection)
       if first > resolved { end = min(end, resolved + detection) }
       return max(end + turn, first + timeout)
@@ -131,7 +132,7 @@ struct VIPPing: Hashable, Codable, Sendable {
 
   // MARK: Asking
 
-  /// When the next question is due; nil for never. A paced one gets its slot when its time has come.
+  /// Returns when the next ping is due, or nil if none is. A rate-limited group reserves a slot once its ping is due.
   mutating func schedule(_ context: Context, _ budget: inout PingBudget) -> Instant? {
     guard isScout || stage != .early else { return nil }
     let now: Instant = context.now
@@ -141,7 +142,8 @@ struct VIPPing: Hashable, Codable, Sendable {
     return slot
   }
 
-  /// The oldest echo request that can answer a question asked now. Only one from after the lease shows a live master.
+  /// Returns the send time of the oldest echo request whose reply may be reused for a ping now. Only a request sent
+  /// after the lease expired shows a live master.
   func echoSince(_ context: Context) -> Instant {
     let age: Duration = stage == .early ? min(Timing.echoAge, context.timing.interval) : Timing.echoAge
     return max(vacantSince ?? startedAt, context.now - age)
@@ -159,9 +161,9 @@ struct VIPPing: Hashable, Codable, Sendable {
     }
   }
 
-  /// Notes a question about a group's addresses.
+  /// Records that the group's VIPs are being pinged.
   ///
-  /// - Returns: Those to ping: the first of each family on each interface.
+  /// - Returns: The addresses to ping: the first of each family on each interface.
   mutating func ask(about addresses: [VirtualAddress], at now: Instant) -> [VirtualAddress] {
     var chosen: [VirtualAddress] = []
     for address in addresses {

@@ -1,4 +1,4 @@
-// A group's part in VRRP, among this host and routers that may be no nodes of the cluster. `VirtualRouter` has the
+// A group's VRRP election, among this host and routers that need not be nodes of the cluster. `VirtualRouter` has the
 // RFC's timers.
 
 import Base
@@ -7,8 +7,8 @@ import VRRP
 
 struct VRRPElection: Hashable, Codable, Sendable {
   var router: VirtualRouter
-  /// Why this host cannot send or receive advertisements; nil when it can. VRRP concludes from silence, so such a host
-  /// would be a second master.
+  /// Why this host cannot send or receive advertisements; nil when it can. A VRRP backup takes over when it hears
+  /// nothing, so such a host would become a second master.
   var fault: String?
   private(set) var observed: ObservedMaster
 
@@ -18,15 +18,16 @@ struct VRRPElection: Hashable, Codable, Sendable {
 
   var isMaster: Bool { if case .master = router.state { true } else { false } }
 
-  /// Listens as a backup. After a pause of this agent, silence is no evidence.
+  /// Puts the router in VRRP's backup state. After a stall of this agent, the master-down timer restarts, since
+  /// advertisements may have been missed.
   mutating func keepListening(_ context: Context) {
     if case .backup = router.state, !context.isHeldDown { return }
     router.listen(at: context.now)
   }
 
-  /// Waits out `startup-delay`. The wait ends with the first proof that the switch port forwards: an advertisement,
-  /// or the heartbeats of all peers if they come over the same interface. Without an advertisement, silence counts from
-  /// its end.
+  /// Waits out `startup-delay`. The wait ends early with the first proof that the switch port forwards: an
+  /// advertisement, or the heartbeats of all peers if they come over the same interface. Without an advertisement, the
+  /// master-down timer starts when the wait ends.
   mutating func waitForRouters(since start: Instant, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass)
     -> Wait
   {
@@ -46,7 +47,7 @@ struct VRRPElection: Hashable, Codable, Sendable {
     if case .master(let master) = router.state { pass.wait(for: .advertisement, until: master.dueAt) }
   }
 
-  /// Tells the other routers that this one stops, unless one of them has taken over.
+  /// Advertises priority 0 to tell the other routers that this master stops, unless one of them has taken over.
   mutating func stop(_ settings: GroupSettings, _ pass: inout Pass) {
     if isMaster, router.stop(at: pass.now) { advertise(Int(Advertisement.stopping), settings, &pass) }
   }
@@ -65,10 +66,10 @@ struct VRRPElection: Hashable, Codable, Sendable {
 
   /// Journals a change of master, or a vacancy.
   ///
-  /// - Parameter isWatching: Whether this node neither listens nor is master.
+  /// - Parameter isWatching: Whether this node is neither in `init` nor master.
   mutating func reviewObserved(isWatching: Bool, _ group: String, term: UInt64, _ pass: inout Pass) {
     guard isWatching else { return observed = .unknown }
-    // Any eligible router has taken over by then.
+    // Even a router of priority 1 would have taken over by this time.
     let end: Instant = (router.masterDownAt(priority: 1) ?? pass.now) + Timing.vacancy
     guard pass.wait(for: .vacancy, until: end) == .pending else {
       if case .vacant = observed { return }
