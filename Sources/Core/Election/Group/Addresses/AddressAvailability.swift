@@ -4,12 +4,12 @@ import Base
 import Settings
 
 struct AddressAvailability: Hashable, Codable, Sendable {
-  /// The addresses that cannot be served here, and why. Asked for far more often than it changes.
+  /// The VIPs that this host cannot serve, and why. This is cached, since it is read far more often than it changes.
   private(set) var gaps: [VirtualAddress: Ineligibility] = [:]
   private var addressFaults: [VirtualAddress: AddressFault] = [:]
   /// The interfaces without a carrier.
   private var down: Set<String> = []
-  /// When the last of them got it back: a master may have been out of hearing until then.
+  /// When an interface last regained its carrier; nil after a loss. Until then, a master may have gone unheard.
   private(set) var linkReturnedAt: Instant?
 
   private func isDown(_ interface: String) -> Bool { !down.isEmpty && down.contains(interface) }
@@ -21,7 +21,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
 
   mutating func setLinks(down: Set<String>) { self.down = down }
 
-  /// Takes the host's faults that concern the group's addresses.
+  /// Stores the host's address faults that concern this group's VIPs, and logs each change.
   mutating func setFaults(_ all: [VirtualAddress: AddressFault], of settings: GroupSettings, _ pass: inout Pass)
     -> RuleResult
   {
@@ -37,7 +37,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     return .changed
   }
 
-  /// Finds the gaps anew, after anything has changed.
+  /// Recomputes which VIPs this host cannot serve, after a change of links, address faults or settings.
   mutating func review(_ settings: GroupSettings) {
     if !down.isEmpty { down.formIntersection(settings.watchedInterfaces) }
     gaps = [:]
@@ -46,16 +46,16 @@ struct AddressAvailability: Hashable, Codable, Sendable {
       if isDown(address.interface), !settings.untracked.contains(address) {
         gaps[address] = .linkDown(interface: address.interface)
       } else if let fault = addressFaults[address], fault.isFatal || settings.delivery.virtualMAC != nil {
-        // The kernel makes no macvlan on a port.
+        // `virtual-mac` needs a macvlan, which the kernel refuses to create on a port of a bridge or bond.
         gaps[address] = .addressFault(address, fault)
       }
     }
   }
 
-  /// How many addresses count against this host's rank: the gaps, and those that it serves despite a fault.
+  /// The number of VIPs that lower this host's rank: those it cannot serve, and those it serves despite a fault.
   var lacking: Int { addressFaults.isEmpty ? gaps.count : gaps.count + addressFaults.keys.count { gaps[$0] == nil } }
 
-  /// Why addresses are lacking: each reason once, in the order of the configuration.
+  /// Returns why VIPs lower this host's rank: each reason once, in the order of the configuration.
   func reasons(_ settings: GroupSettings) -> [Ineligibility] {
     guard lacking > 0 else { return [] }
     return settings.virtualAddresses.compactMap { (address: VirtualAddress) -> Ineligibility? in
@@ -67,10 +67,9 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     gaps.isEmpty ? settings.virtualAddresses : settings.virtualAddresses.filter { gaps[$0] == nil }
   }
 
-  /// Why this host can serve nothing of the group; nil when it can serve some of it.
+  /// Returns why this host cannot serve the group at all; nil if it can serve at least some VIPs.
   func shortage(_ settings: GroupSettings, _ context: Context) -> Ineligibility? {
-    // Without carrier on the interface of its advertisements a VRRP group gives up the addresses on other interfaces
-    // too.
+    // A VRRP group whose advertisement interface has no carrier also gives up its VIPs on other interfaces.
     if !down.isEmpty, let interface = settings.vrrpInterface, down.contains(interface),
       !settings.untracked.contains(where: { $0.interface == interface })
     {
@@ -85,7 +84,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     return settings.virtualAddresses.first.flatMap { gaps[$0] }
   }
 
-  /// The interface within its `carrier-delay` without which this host could serve nothing of the group.
+  /// Returns the interface whose lost carrier will make this host unable to serve the group once `carrier-delay` ends.
   func fadingLink(_ settings: GroupSettings, _ context: Context) -> String? {
     guard !context.fadingInterfaces.isEmpty else { return nil }
     var later: AddressAvailability = self

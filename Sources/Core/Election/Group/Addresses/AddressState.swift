@@ -1,5 +1,5 @@
-// What a group knows of its VIPs on this host, in whatever state it is: which of them the host can serve, and why it
-// leaves them alone.
+// The state of a group's VIPs on this host, whether or not it is master: which VIPs the host can serve, and what keeps
+// it from adding them.
 
 import Base
 import Heartbeats
@@ -7,19 +7,19 @@ import Settings
 
 struct AddressState: Hashable, Codable, Sendable {
   var availability = AddressAvailability()
-  /// The pause after the kernel refused the addresses, or another host answered for them.
+  /// The backoff after the kernel refused to add the VIPs, or another host answered for them.
   var pause = CoolDown()
-  /// That host, while it is the cause of the pause.
+  /// The other host that answers for a VIP, while this node backs off because of it.
   private var foreignOwner: ForeignOwner?
-  /// A conflict that was seen while no node had the addresses.
+  /// An address conflict that was seen while no node held the VIPs, and that prevents a takeover.
   private var earlyConflict: AddressConflict?
-  /// The node that serves all of the addresses in a group whose name is unknown here.
+  /// The node that serves all of this group's VIPs under a group name that this node's configuration lacks.
   private(set) var holder: String?
-  /// Whether a node that has to give way serves any of them in such a group.
+  /// Whether a peer still serves some of the VIPs under a group name unknown to this node, and has to release them.
   private(set) var isContested: Bool = false
-  /// Addresses that have left the group, by the operations that remove them.
+  /// The VIPs that a reload has taken out of the group, keyed by the number of the operation that removes them.
   var departing: [UInt64: [IPAddress]] = [:]
-  /// What a backup's configuration lacks of the last master's VIPs. It outlasts that master's reports.
+  /// The last master's VIPs that this backup's configuration lacks. The value is kept after that master falls silent.
   var missing: MissingAddresses?
 
   /// Records which node serves the addresses under another name.
@@ -30,25 +30,25 @@ struct AddressState: Hashable, Codable, Sendable {
 
   // MARK: Conflicts
 
-  /// Notes a conflict while the addresses are not here.
+  /// Records an address conflict that is seen while this host does not hold the VIPs.
   ///
-  /// - Parameter prevents: Whether it is to prevent a takeover.
+  /// - Parameter prevents: Whether the conflict should prevent a takeover.
   mutating func note(_ conflict: AddressConflict, prevents: Bool) {
     foreignOwner?.noteAnswer()
     if prevents { earlyConflict = conflict }
   }
 
-  /// The conflict that prevents a takeover, which is forgotten with that.
+  /// Returns and clears the address conflict that prevents a takeover.
   @discardableResult
   mutating func takeEarlyConflict() -> AddressConflict? { earlyConflict.take() }
 
-  /// Leaves the group to a host that has one of its addresses.
+  /// Backs off from the group, because another host answers for one of its VIPs.
   mutating func yield(to conflict: AddressConflict, rule: ConflictRule, _ peers: PeerTable, _ context: Context) {
     foreignOwner = ForeignOwner(rule: rule, peers, context)
     pause.refuse(because: conflict.description, until: context.now + ForeignOwner.longestPause)
   }
 
-  /// Drops what a state has no use for.
+  /// Clears the conflicts and missing VIPs that no longer matter in the state that the group enters.
   mutating func enter(_ state: GroupState) {
     if state == .fault || state == .master { earlyConflict = nil }
     if state == .initial { foreignOwner = nil }
@@ -57,7 +57,7 @@ struct AddressState: Hashable, Codable, Sendable {
 
   // MARK: Pauses
 
-  /// Ends the pause when its time is up or its cause is gone.
+  /// Ends the backoff from the VIPs when its time is up, or when the conflicting host is gone.
   ///
   /// - Parameter isAlone: Whether no other host could hold the group.
   mutating func reviewPause(isAlone: Bool, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
@@ -71,6 +71,6 @@ struct AddressState: Hashable, Codable, Sendable {
     foreignOwner = nil
   }
 
-  /// Has the kernel asked again without waiting, since the cause of its refusal may be gone.
+  /// Ends the backoff after the kernel refused the VIPs, since the cause may be gone. A backoff for a conflict stays.
   mutating func forgetKernelRefusal() { if foreignOwner == nil { pause.end() } }
 }

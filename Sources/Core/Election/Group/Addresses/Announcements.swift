@@ -4,13 +4,13 @@
 import Base
 import Settings
 
-/// The schedule of announcements while a group is held.
+/// The schedule of a master's gratuitous ARP and unsolicited neighbour advertisements.
 package struct Announcements: Hashable, Codable, Sendable {
   private let start: Instant
   private let settings: AnnouncementSettings
   private var sent = 0
 
-  /// A burst that begins at a given time.
+  /// Creates a schedule whose initial burst of announcements begins at `start`.
   package init(from start: Instant, _ settings: AnnouncementSettings = AnnouncementSettings()) {
     (self.start, self.settings) = (start, settings)
   }

@@ -5,10 +5,10 @@ import Settings
 struct ConflictLog: Hashable, Codable, Sendable {
   private var seenAt: [AddressConflict: Instant] = [:]
 
-  /// Anybody on the link can make up MAC addresses without end.
+  /// The most conflicts that are remembered. Anybody on the link could forge MAC addresses without end.
   private static let capacity: Int = 16
 
-  /// Notes a conflict. Whether it is a new one.
+  /// Records a conflict, and returns whether it is new. Returns false if the log is full.
   mutating func note(_ claim: AddressConflict, _ settings: AnnouncementSettings, at now: Instant) -> Bool {
     var current: [AddressConflict: Instant] = recent(settings, at: now)
     let isNew: Bool = current[claim] == nil
@@ -18,13 +18,13 @@ struct ConflictLog: Hashable, Codable, Sendable {
     return isNew
   }
 
-  /// The conflicts that were seen of late, sorted.
+  /// Returns the recently seen conflicts, sorted by address and owner.
   func list(_ settings: AnnouncementSettings, at now: Instant) -> [AddressConflict] {
     guard !seenAt.isEmpty else { return [] }
     return recent(settings, at: now).keys.sorted { ("\($0.address)", $0.owner) < ("\($1.address)", $1.owner) }
   }
 
-  /// Each round of announcements asks again.
+  /// Returns the conflicts seen within three refresh intervals. Each round of announcements checks for conflicts again.
   private func recent(_ settings: AnnouncementSettings, at now: Instant) -> [AddressConflict: Instant] {
     seenAt.filter { now - $0.value < settings.refresh * 3 }
   }

@@ -1,24 +1,25 @@
-// A node that leaves a group to another host goes on asking for the address. Hosts are told from nodes by their MAC
-// addresses, and that of a node which has not been heard may be unknown: so the owner may turn out to be the master.
+// A node that has yielded a group because another host answers for a VIP keeps checking whether that host is still
+// there. Foreign hosts are told from nodes by MAC address, and that of an unheard node may be unknown, so the owner may
+// turn out to be the cluster's master.
 
 import Base
 import Settings
 
-/// The host that a group is left to.
+/// Tracks the other host that answers for a VIP, while this node stays away from the group because of it.
 struct ForeignOwner: Hashable, Codable, Sendable {
-  /// What the configuration said when it was heard.
+  /// The `on-conflict` setting at the time when the conflict was seen.
   private let rule: ConflictRule
-  /// The nodes that had not been heard then. A node that had been heard is not suspected: two nodes would pass the
-  /// group back and forth beside a real owner.
+  /// The nodes that had not been heard when the conflict was seen, and so may be the owner. Other nodes are not
+  /// suspected, or two nodes would pass the group back and forth while a foreign host has the VIP.
   private let unheard: Set<String>
-  /// When it is asked next, and how many questions are unanswered. They are counted, since an agent that was away has
-  /// asked nothing.
+  /// When the VIPs are next checked for an owner. Unanswered checks are counted instead of timed, since a stalled agent
+  /// sends none.
   private var askAt: Instant
   private var unanswered: Int = 0
 
   private static let spacing: Duration = .seconds(1)
   private static let mostUnanswered: Int = 3
-  /// After this time the node begins anew, as at its start.
+  /// The longest time that a node yields to the other host. It then returns to `init`.
   static let longestPause: Duration = .seconds(60)
 
   init(rule: ConflictRule, _ peers: PeerTable, _ context: Context) {
@@ -28,7 +29,7 @@ struct ForeignOwner: Hashable, Codable, Sendable {
 
   mutating func noteAnswer() { unanswered = 0 }
 
-  /// Asks for the owner when that is due. The wait is over once there is no more reason to leave it the group.
+  /// Checks every second whether the other host still answers. Returns `.over` once this node need no longer yield.
   mutating func review(_ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) -> Wait {
     if let master = peers.incumbent(pass.context), unheard.contains(pass.context.names[master]) { return .over }
     if rule == .yield, settings.delivery.onConflict == .keep { return .over }

@@ -4,7 +4,7 @@
 import Base
 import Settings
 
-/// The additional announcements beside a silent peer.
+/// Schedules the extra announcements of the VIPs that a master sends while a peer is silent.
 struct Reminders: Hashable, Codable, Sendable {
   private var announcedAt: Instant?
   private var askedAt: Instant?
@@ -13,7 +13,8 @@ struct Reminders: Hashable, Codable, Sendable {
 
   mutating func noteAnnouncement(at now: Instant) { (announcedAt, askedAt) = (now, nil) }
 
-  /// Waits for the next reminder. The pauses grow with the silence, from a second on.
+  /// Returns `.over` when an extra announcement is due. The interval is a tenth of the peer's silence, and at least 1
+  /// s.
   mutating func review(_ settings: GroupSettings, _ peers: inout PeerTable, _ pass: inout Pass) -> Wait {
     guard let silence = peers.latestSilence(in: settings, pass.context), let last = announcedAt,
       last - silence < Self.duration, !peers.knowsOtherMaster(of: settings, pass.context)
@@ -24,7 +25,8 @@ struct Reminders: Hashable, Codable, Sendable {
     if pass.wait(for: .announcement, until: last + max((last - silence) / 10, .seconds(1))) == .pending {
       return .pending
     }
-    // If the network has just healed, a live master answers before this node draws its clients away.
+    // The peers are asked first: if the network has just healed, another master can answer before this node draws its
+    // clients away.
     let asked: Instant = askedAt ?? pass.now
     if askedAt == nil {
       (askedAt, peers.request.isDue) = (asked, true)

@@ -2,32 +2,32 @@
 
 import Base
 
-/// Addresses that are missing while the group is held.
+/// Tracks the VIPs that have disappeared from a master's interfaces, and the attempts to restore them.
 struct Repairs: Hashable, Codable, Sendable {
   var missing: Set<VirtualAddress> = []
-  /// The additions that are under way.
+  /// The VIPs that the kernel is adding again, keyed by operation number.
   var underWay: [UInt64: [VirtualAddress]] = [:]
-  /// When they are tried again after a refusal, or in a fight.
+  /// When the missing VIPs are next added, after the kernel has refused or another program has deleted them again.
   var retryAt: Instant?
-  /// How often in a row the kernel has refused.
+  /// The number of consecutive times that the kernel has refused to restore the VIPs.
   private var refusals = 0
-  /// The addresses that were put back, and how that went.
+  /// The VIPs that have been restored, with when that was and how often they were deleted again.
   private var fights: [VirtualAddress: Fight] = [:]
 
-  /// Another program removes an address as often as it is restored.
+  /// The history of one VIP that another program deletes whenever it is restored.
   private struct Fight: Hashable, Codable {
     var repairedAt: Instant
-    /// How often in a row it was removed soon after it had been put back.
+    /// The number of consecutive times that the VIP was deleted soon after it had been restored.
     var undone = 0
   }
 
-  /// Takes note that the kernel has refused to put addresses back, while no other node could serve them.
+  /// Schedules a retry with backoff, after the kernel has refused to restore VIPs that no other node could serve.
   mutating func refuse(at now: Instant) {
     retryAt = now + CoolDown.shortest.doubled(refusals, atMost: CoolDown.first)
     refusals += 1
   }
 
-  /// Takes note that addresses are back.
+  /// Records that the VIPs have been restored, and resets the backoff.
   mutating func succeed(_ addresses: [VirtualAddress]) {
     missing.subtract(addresses)
     refusals = 0
@@ -47,6 +47,6 @@ struct Repairs: Hashable, Codable, Sendable {
 
   private static let firstPause: Duration = .milliseconds(20)
   private static let longestPause: Duration = .seconds(2)
-  /// How long an address must have stayed for its next loss to be the first one.
+  /// How long a restored VIP must stay in place for the backoff to be reset.
   private static let quietPeriod: Duration = .seconds(5)
 }

@@ -6,7 +6,7 @@
 import Base
 import Settings
 
-/// What the speaker was told of a group.
+/// The routes of one group that the BGP speaker was last told to announce.
 struct Announcer: Hashable, Codable, Sendable {
   private(set) var addresses: [VirtualAddress] = []
   private var term: UInt64?
@@ -14,10 +14,11 @@ struct Announcer: Hashable, Codable, Sendable {
   private var isPrepended: Bool = false
   private var isOutdated: Bool = false
 
-  /// Whether the AS path has yet to be prepended, so that a successor's would be no shorter.
+  /// Whether the routes are announced with an AS path that has yet to be prepended, so that a successor's path would be
+  /// no shorter.
   var awaitsPrepending: Bool { !addresses.isEmpty && !isPrepended && path?.plainUntil != nil }
 
-  /// Has exactly these of the group's addresses announced.
+  /// Tells the BGP speaker to announce exactly the `wanted` VIPs of the group, and to withdraw its others.
   mutating func announce(
     _ wanted: [VirtualAddress],
     term: UInt64?,
@@ -41,21 +42,21 @@ struct Announcer: Hashable, Codable, Sendable {
     (addresses, self.term, isPrepended, isOutdated) = (wanted, term, prepends, false)
   }
 
-  /// Prepends ahead of time, so that all routers have the successor's route before this one is withdrawn.
+  /// Prepends the AS path early, so that all routers have the successor's route before this node's is withdrawn.
   mutating func yieldToSuccessor(in group: WireID, _ pass: inout Pass) {
     guard awaitsPrepending else { return }
     isPrepended = true
     pass.emit(.announceRoutes(group: group, addresses, term: term, isPrepended: true))
   }
 
-  /// Withdraws routes, also those that another group has announced and left to this one.
+  /// Withdraws the routes of these VIPs, even if another group announced them before a reload moved them to this one.
   mutating func withdraw(_ some: [VirtualAddress], _ settings: GroupSettings, _ pass: inout Pass) {
     guard !some.isEmpty, settings.delivery.bgp != nil || !addresses.isEmpty else { return }
     addresses.removeAll(where: Set(some).contains)
     pass.emit(.withdrawRoutes(some))
   }
 
-  /// Has the routes announced once more, since the speaker may have others.
+  /// Makes the next `announce` send the routes again even if unchanged, since the speaker's copy may differ.
   mutating func outdate() { isOutdated = !addresses.isEmpty }
 
   /// Withdraws the routes of VIPs that a reload has left in no group with `bgp`.

@@ -4,21 +4,21 @@
 
 import Base
 
-/// How long a node without a BGP session keeps its group from one that has a session.
+/// The grace period in which a master without a BGP session keeps its group although another node has one.
 enum BGPSessionGrace: Hashable, Codable, Sendable {
-  /// This node has its sessions.
+  /// This node has a BGP session for every VIP.
   case unneeded
-  /// No other node is better off.
+  /// This node lacks BGP sessions, but no other node can announce more of the VIPs.
   case shared
   case until(Instant)
 
-  /// The time in which peers report that they have lost their sessions too.
+  /// How long a master that has lost its BGP sessions waits for peers to report the same loss.
   private static let afterLoss: Duration = .milliseconds(100)
-  /// The time in which this node's speaker reaches a router that another node's has reached. Its SYNs are up to 3 s
-  /// apart.
+  /// How long this node's speaker gets to reconnect to a router after another node's speaker has. Its SYNs are up to 3
+  /// s apart.
   private static let afterReturn: Duration = .milliseconds(3500)
 
-  /// - Parameter unrouted: How many VIPs this node has no session for.
+  /// - Parameter unrouted: The number of VIPs for which this node has no BGP session.
   mutating func review(unrouted: Int, _ peers: PeerTable, _ context: Context) {
     guard unrouted > 0 else { return self = .unneeded }
     let hasBetterPeer: Bool = peers.indices.contains { node in
@@ -32,6 +32,6 @@ enum BGPSessionGrace: Hashable, Codable, Sendable {
     }
   }
 
-  /// Nil unless another node is better off.
+  /// When the grace period ends; nil unless another node can announce more of the VIPs.
   var end: Instant? { if case .until(let end) = self { end } else { nil } }
 }

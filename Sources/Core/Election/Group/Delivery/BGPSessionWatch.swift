@@ -1,22 +1,22 @@
 // The part that BGP sessions play in the election of a routed group. Docs/Design/Election.md#sessions
 //
-// Ranks follow the sessions at once, so that a takeover goes to the best node. Only moves away from a working master
-// are delayed.
+// Ranks follow the BGP sessions at once, so that a takeover goes to the best node. Only moves away from a working
+// master are delayed.
 
 import Base
 import Heartbeats
 import Settings
 
 struct BGPSessionWatch: Hashable, Codable, Sendable {
-  /// The outcome of a split brain, as far as the sessions decide it.
+  /// The outcome of a split brain for this master, as far as the BGP sessions decide it.
   enum Verdict {
     case stays, yields
-    /// The rival's report may still change until then.
+    /// The rival's report of its BGP sessions may still change until the given time.
     case undecided(until: Instant)
   }
 
-  /// Sessions return just when a partition heals. If two masters compared their current ones with the other's last
-  /// report, both could yield, so they compare those that they had when they met.
+  /// A snapshot of this master's BGP sessions at the start of a split brain. They return just when a partition heals,
+  /// so if each master compared its current ones with the other's last report, both could yield.
   private struct Pin: Hashable, Codable {
     let reachability: Reachability
     let since: Instant
@@ -26,22 +26,24 @@ struct BGPSessionWatch: Hashable, Codable, Sendable {
   private var isRanked = false
   private var pin: Pin?
   private var grace: BGPSessionGrace = .shared
-  /// Since when an eligible node has had more of its sessions than this one.
+  /// Since when an eligible peer has had more BGP sessions established than this node.
   private var behindSince: Instant?
   private var last = Reachability()
   private var recoveredAt: Instant?
 
-  /// Longer than the speaker's longest pause between two attempts.
+  /// How long a master with fewer BGP sessions than a backup waits before it hands over. This exceeds the speaker's
+  /// longest pause between two connection attempts.
   private static let partialGrace: Duration = .seconds(6)
-  /// A reload resets the sessions one by one, and some routers refuse each for 8 s.
+  /// How long a master waits for BGP sessions that a reload has reset. They are reset one by one, and some routers
+  /// refuse each for 8 s.
   private static let renewalGrace: Duration = .seconds(60)
-  /// The least time for which the sessions must be back after the group has left for want of them.
+  /// How long the BGP sessions must be back before a node preempts, if it lost the group for lack of them.
   private static let failbackDelay: Duration = .seconds(10)
 
   // MARK: This node's sessions
 
-  /// A successor does not count a silent session: when the router fails, the master's hold time only happens to end
-  /// first.
+  /// Returns how well routers can reach the VIPs on this node. A successor does not count a BGP session whose router
+  /// has gone silent: when a router fails, it is only by chance that the master's hold time expires first.
   func reachability(of servable: [VirtualAddress], isSuccessor: Bool, _ context: Context) -> Reachability {
     if let pin { return pin.reachability }
     let families: Set<IPAddress.Family> = context.routedFamilies.subtracting(isSuccessor ? context.silentFamilies : [])
@@ -63,8 +65,9 @@ struct BGPSessionWatch: Hashable, Codable, Sendable {
     return settings.priorities.count { $0 != nil } > 1 ? context.ownInterfaces.min() : nil
   }
 
-  /// How long a node waits for its heartbeat addresses once only its session is back; nil in any other case. A direct
-  /// cable has no carrier for as long as the peer is off, so the wait allows just for duplicate address detection.
+  /// Returns how long a node waits for its heartbeat addresses when its BGP session is back but no heartbeat path is;
+  /// nil in any other case. A direct cable has no carrier for as long as the peer is off, so the wait allows just for
+  /// duplicate address detection.
   static func addressTimeout(after reason: Reason, _ context: Context) -> Duration? {
     guard case .recovered(from: .unreachable) = reason, context.reachSince == nil else { return nil }
     return context.addresses[context.here].family == .v6 ? .seconds(3) : .zero
@@ -92,22 +95,24 @@ struct BGPSessionWatch: Hashable, Codable, Sendable {
       own.bgpSessions?.isPinned = true
       pin = Pin(reachability: own, since: pass.now)
     }
-    // A rival may be waiting for the verdict on seniority, which is withheld until then.
+    // A rival may be waiting to hear which master has served longer, which is withheld until both have pinned their BGP
+    // sessions.
     let isMutual: Bool = !rivals.contains { awaitsPin(of: $0, pass.context) }
     if isMutual != pin?.isMutual { pass.tellPeers() }
     pin?.isMutual = isMutual
   }
 
-  /// A rival whose file has the VIPs in other groups may never notice this master.
+  /// Returns when this master stops waiting for a rival to pin its BGP sessions. A rival whose configuration has the
+  /// VIPs in other groups may never notice this master.
   private func pinDeadline(_ context: Context) -> Instant? { pin.map { $0.since + context.timing.detectionTime() * 2 } }
 
-  /// Whether a rival's report may still change, so that nothing can be concluded from it.
+  /// Whether the rival master has yet to pin its BGP sessions, so that its report may change and cannot be compared.
   func awaitsPin(of rival: GroupRecord?, _ context: Context) -> Bool {
     guard let end = pinDeadline(context), let bgpSessions = rival?.bgpSessions else { return false }
     return bgpSessions.isRanked && !bgpSessions.isPinned && context.now < end
   }
 
-  /// Nil if the other rules decide.
+  /// Decides a split brain by the two masters' BGP sessions. Returns nil if the other rules must decide.
   func verdict(against rival: GroupRecord?, _ context: Context) -> Verdict? {
     guard let own = pin?.reachability, let other = rival?.reachability, other.bgpSessions?.isRanked == true else {
       return nil
@@ -119,16 +124,16 @@ struct BGPSessionWatch: Hashable, Codable, Sendable {
 
   // MARK: Planned moves
 
-  /// Until when a master without a session keeps the group from a node that has one.
+  /// Until when a master without a BGP session keeps the group although another node has one.
   var graceEnds: Instant? { grace.end }
 
-  /// When this master hands over to a peer that has more of its sessions; nil if the peer has not.
+  /// Returns when this master hands over to a peer that has more BGP sessions; nil if the peer does not have more.
   func graceEnds(behind peer: GroupRecord?, _ context: Context) -> Instant? {
     guard let behindSince, last.bgpSessions?.isBehind(peer?.bgpSessions) == true else { return nil }
     return behindSince + (context.bgpSessionCount.isRenewing ? Self.renewalGrace : Self.partialGrace)
   }
 
-  /// When the sessions have been back for long enough to preempt; nil if none has ever been missing.
+  /// Returns when the BGP sessions have been back for long enough to preempt; nil if none has ever been missing.
   ///
   /// - Parameter reason: Why this node is a backup.
   func provenAt(after reason: Reason, _ settings: GroupSettings) -> Instant? {

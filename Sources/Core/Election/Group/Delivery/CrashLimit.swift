@@ -3,7 +3,7 @@
 
 import Base
 
-/// The deaths of the agents that this node has taken the group from, and the node that has had too many.
+/// Counts the agent crashes after which this node took the group over, and bars a node that crashes too often.
 package struct CrashLimit: Hashable, Codable, Sendable {
   private struct Death: Hashable, Codable {
     let node: WireID
@@ -11,23 +11,24 @@ package struct CrashLimit: Hashable, Codable, Sendable {
   }
 
   private var deaths: [Death] = []
-  /// The old master whose agent has died or hangs. Only its restart tells which.
+  /// The old master whose agent has either died or hung. It counts as a crash only once that agent has restarted.
   private var suspect: WireID?
-  /// The node that may not take the group from this one.
+  /// The node that has crashed too often, and may not preempt this master.
   private(set) var barred: WireID?
-  /// When that ends; nil while the node is not heard.
+  /// When the barred node may preempt again; nil while that node is not heard.
   private var barEnds: Instant?
 
-  /// So many deaths within the window make the failover final.
+  /// The number of crashes within `window` that bars a node and makes the failover final.
   package static let deaths: Int = 3
-  /// A barred node must also be heard for so long without a break before it may preempt again.
+  /// The period in which crashes are counted. A barred node must also be heard this long without a break to preempt.
   package static let window: Duration = .seconds(300)
 
   mutating func noteTakeover(from node: Int?, _ peers: PeerTable, _ context: Context) {
     suspect = node.flatMap { context.peers[$0].death == .obituary || peers[$0].hasRestarted ? context.ids[$0] : nil }
   }
 
-  /// Counts a death, or lifts the bar after its time or when this node is not master any more.
+  /// Counts a crash once the old master's agent has restarted. Lifts the bar when its time is up or this node is no
+  /// longer master.
   ///
   /// - Returns: The node that has just been barred.
   mutating func review(isMaster: Bool, _ peers: PeerTable, _ pass: inout Pass) -> Int? {

@@ -1,5 +1,6 @@
-// The part of a group that brings clients to this node and carries their connections across a move: announcements, routes, drains and
-// ride-through. The election says what happens to the group, and only this part asks which `Delivery` it has.
+// The part of a group that brings clients to this node and carries their connections across a move: announcements,
+// routes, drains and ride-through. The election decides where the group goes, and only this part depends on the group's
+// `Delivery` settings.
 
 import Base
 import Heartbeats
@@ -12,7 +13,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
   private var drain: Drain?
   private var drainLoss: RecentDrainLoss?
   private var forwarder = Forwarder()
-  /// The deadline of the drain in which this node took the group back while stopping: the stop takes no longer for that.
+  /// The deadline of the drain during which this stopping node took the group back. The stop is not delayed beyond it.
   private var servesUntil: Instant?
 
   /// Whether this node has handed the group over, and still serves open connections.
@@ -27,9 +28,9 @@ struct DeliveryState: Hashable, Codable, Sendable {
   var announced: [VirtualAddress] { announcer.addresses }
   var awaitsPrepending: Bool { announcer.awaitsPrepending }
 
-  /// Adds this part to a heartbeat's record.
+  /// Fills in the drain, forwarding and ride-through fields of the group's record in a heartbeat.
   ///
-  /// - Parameter offer: The rules of a master that offers the group, which tells the successor of the drain that it plans.
+  /// - Parameter offer: Set while this master offers the group, so that the successor learns of the planned drain.
   func report(in record: inout GroupRecord, to node: String?, offer: DrainRules?, at now: Instant) {
     record.drain = (drain ?? offer?.plan(for: record.cause, notAfter: servesUntil))?.record(at: now)
     record.awaitsReturn = rideThrough.awaitsReturn
@@ -45,10 +46,11 @@ struct DeliveryState: Hashable, Codable, Sendable {
 
   // MARK: Routes
 
-  /// The VIPs that a holding master serves, and those of them that it is adding again.
+  /// The VIPs that a master serves, and those of them that it is restoring after they were deleted.
   typealias Served = (addresses: [VirtualAddress], repairing: Set<VirtualAddress>)
 
-  /// Announces the VIPs that answer here. A master that repairs one, takes its group back or begins an overlap keeps its routes meanwhile.
+  /// Announces BGP routes for the VIPs that answer on this host. Existing routes stay while a master restores a VIP,
+  /// takes its group back or begins to overlap with its successor.
   mutating func reviewRoutes(
     to served: Served?,
     of id: WireID,
@@ -73,7 +75,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
     }
   }
 
-  /// Has the routes announced once more, since the speaker may have others.
+  /// Causes the BGP routes to be announced again even if unchanged, since the speaker's copy may differ.
   mutating func outdateRoutes() { announcer.outdate() }
 
   mutating func withdraw(_ some: [VirtualAddress], _ settings: GroupSettings, _ pass: inout Pass) {
@@ -82,7 +84,8 @@ struct DeliveryState: Hashable, Codable, Sendable {
 
   // MARK: The old master
 
-  /// Has the kernel keep the VIPs for their open connections. The number of that operation; nil if they are to be removed.
+  /// Begins a drain, in which the kernel keeps the VIPs for their open connections. Returns the number of that
+  /// operation, or nil if there is no drain and the VIPs must be removed.
   mutating func beginDrain(to successor: Int, cause: HandoverCause, _ rules: DrainRules?, _ pass: inout Pass) -> UInt64?
   {
     drainLoss = nil
@@ -108,14 +111,15 @@ struct DeliveryState: Hashable, Codable, Sendable {
   /// Forgets a drain that has not begun to run: the master removes the VIPs after all, or goes on serving them.
   mutating func cancelDrain() { drain = nil }
 
-  /// The kernel has let go for a handover: the drain runs, or the gate closes.
+  /// Completes this master's side of a handover once the kernel has confirmed: starts the drain, or else closes the
+  /// gate.
   mutating func handedOver(to successor: String, _ settings: GroupSettings, _ pass: inout Pass) {
     drain?.stage = .running
     guard let status = drain?.status else { return pass.emit(.closeGate(settings.virtualAddresses)) }
     pass.journal(.drainBegan(group: settings.name, to: successor, limit: status.deadline - status.since))
   }
 
-  /// Follows the drain and the forwarding, and ends them when their time has come.
+  /// Advances the drain and the forwarding to draining nodes, and ends them when they are finished or time out.
   mutating func review(_ rules: DrainRules, _ pass: inout Pass) {
     if isDraining, let end = reviewDrain(rules, &pass) {
       endDrain(end, of: rules.id, rules.settings, &pass)
@@ -134,7 +138,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
     }
   }
 
-  /// Follows a running drain, and returns why it has to end; nil while it goes on.
+  /// Checks a running drain, and returns why it has to end; nil while it goes on.
   private mutating func reviewDrain(_ rules: DrainRules, _ pass: inout Pass) -> DrainEnd? {
     let peers: PeerTable = rules.peers
     if let obstacle = rules.obstacle { return .aborted(obstacle) }
@@ -150,30 +154,32 @@ struct DeliveryState: Hashable, Codable, Sendable {
     }
     // This node's routes stay until the master can announce its own.
     if peers[master].record?.unrouted == 0 { drain?.noteMaster(at: pass.now) }
-    // That no connection is open does not show that the routers have followed.
+    // With BGP, a drain does not end at zero connections, since the routers may still send new ones to this host.
     return !rules.isOverlap && current.isEmpty && !forwardsForOlderDrain(rules) ? .finished : nil
   }
 
-  /// Whether a running drain can outlive a lapse of the lease: the master goes on forwarding for a ride-through's time.
+  /// Whether a running drain can survive an expired lease, which needs the master to keep forwarding for the
+  /// `ride-through` time.
   func canSuspendDrain(_ settings: GroupSettings) -> Bool {
     isDraining && settings.rideThrough > .zero && !settings.delivery.isRouted
   }
 
-  /// Closes the gate after a lapse, and keeps the connections.
+  /// Closes the gate after the lease has expired during a drain, but keeps the connections' sockets.
   mutating func suspendDrain(_ pass: inout Pass) {
     guard let current = runningDrain else { return }
     drain?.lapse = .suspended
     pass.emit(.closeGate(current.addresses))
   }
 
-  /// By the end of the hold-down, what the master has said meanwhile has been read.
+  /// Resumes a suspended drain if the master still forwards to this node. It waits for the end of the hold-down, by
+  /// which the heartbeats that queued up during the stall have been read.
   private mutating func resumeDrain(_ rules: DrainRules, _ pass: inout Pass) {
     guard !pass.context.isHeldDown, let kept = drain?.kept.filter(rules.servable.contains),
       rules.peers.masters(pass.context).contains(where: rules.isReached)
     else { return }
     let operation: UInt64 = pass.nextOperation()
     drain?.lapse = .resuming(operation: operation)
-    // The guardian may have removed them.
+    // The guardian may have removed the VIPs during the stall.
     pass.emit(.refreshAddresses(kept))
     pass.emit(.drainAddresses(group: rules.id, operation: operation, kept))
   }
@@ -210,7 +216,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
     drain?.counted(connections, operation: operation, at: now)
   }
 
-  /// Ends the drain for a promotion. The addresses stay, and so do their connections.
+  /// Ends the drain because this node becomes master again. The VIPs stay, and so do their connections.
   mutating func takeBack(_ group: String, _ pass: inout Pass) {
     guard let former = drain.take(), former.stage == .running else { return }
     pass.journal(former.event(of: .takenBack, in: group, at: pass.now))
@@ -225,16 +231,18 @@ struct DeliveryState: Hashable, Codable, Sendable {
 
   // MARK: The successor
 
-  /// How much longer an offer may take because the successor prepares its forwarding.
+  /// Returns the extra time that a handover offer allows for the successor to set up forwarding for a drain.
   static func preparationTime(_ delivery: Delivery) -> Duration {
     delivery.drainOrOverlap == nil ? .zero : Forwarder.timeout
   }
 
-  /// Whether the gate must be open while the VIPs are being added. A macvlan sends an MLD report for a new IPv6 address, the switch
-  /// follows it, and SYNs that the old master would have taken arrive here.
+  /// Whether the gate must be open while the VIPs are being added. A macvlan sends an MLD report for a new IPv6
+  /// address, the switch learns the virtual MAC from it, and SYNs that the old master would have taken arrive at this
+  /// host.
   func opensGateEarly(_ delivery: Delivery) -> Bool { !forwarder.chain.isEmpty && delivery.virtualMAC != nil }
 
-  /// Has the kernel forward to the nodes that drain or want to. The wait is over once that has succeeded or failed.
+  /// Asks the kernel to forward packets to the nodes that drain or are about to. Returns `.over` once that has
+  /// succeeded or failed.
   mutating func prepare(for offerer: Int, _ rules: DrainRules, _ pass: inout Pass) -> Wait {
     guard let end = forwarder.prepare(for: offerer, rules, &pass) else { return .over }
     if pass.wait(for: .forwarding, until: end) == .pending { return .pending }
@@ -249,7 +257,8 @@ struct DeliveryState: Hashable, Codable, Sendable {
     guard let failure, !forwarder.chain.isEmpty else { return }
     pass.journal(.forwardingFailed(group: rules.settings.name, cause: failure))
     forwarder.noteFault(failure)
-    // This host would reset the connections of older drains. Once it has left the chain, the master reaches those itself.
+    // Without forwarding, this host would reset the connections of nodes that began to drain earlier. So it ends its
+    // own drain, and the master then forwards to those nodes directly.
     if forwardsForOlderDrain(rules), rules.peers.offerer(pass.context) == nil {
       let end: DrainEnd = .aborted("forwarding to an earlier master failed")
       endDrain(end, of: rules.id, rules.settings, &pass)
@@ -275,13 +284,13 @@ struct DeliveryState: Hashable, Codable, Sendable {
     old.isRouted != new.isRouted || old.announcement != new.announcement
   }
 
-  /// - Parameter isCopy: Whether the group also goes on under its old name, and keeps its connections there.
+  /// - Parameter isCopy: Whether the group also continues under its old name, which keeps the open connections.
   mutating func rename(from id: WireID, isCopy: Bool, _ pass: inout Pass) {
     guard isCopy else { return forwarder.stop(id, &pass) }
     (drain, forwarder, rideThrough) = (nil, Forwarder(), RideThrough())
   }
 
-  /// Ends the drain and the forwarding, since the group has other addresses or another name now, or is gone.
+  /// Ends the drain and the forwarding, because a reload has changed the group's VIPs or name, or removed the group.
   mutating func abandonDrain(
     of id: WireID,
     _ settings: GroupSettings,
@@ -292,7 +301,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
     drain?.addresses.removeAll(where: staying.contains)
     switch drain?.stage {
     case .running?: endDrain(Self.reloaded, of: id, settings, &pass)
-    // The kernel's answer may be on its way to the old name.
+    // The removal is repeated, since the kernel's answer to the first one may be addressed to the group's old name.
     case .removing?: removeDrained(of: id, settings, &pass)
     case .switching?, nil: drain = nil
     }

@@ -7,16 +7,16 @@ import Settings
 
 struct Drain: Hashable, Codable, Sendable {
   enum Stage: Hashable, Codable, Sendable {
-    /// The kernel is told to stop answering; this node is still master.
+    /// The kernel has been told to stop answering for the VIPs except on open connections. This node is still master.
     case switching
     case running
-    /// The gate is closed, and the kernel is removing the VIPs; after a failure it is asked again at this time.
+    /// The gate is closed, and the kernel is removing the VIPs. After a failure, the removal is retried at `retryAt`.
     case removing(operation: UInt64, retryAt: Instant?)
   }
 
-  /// How a running drain stands after a lapse of the lease.
+  /// The state of a running drain after this node's lease has expired.
   enum Lapse: Hashable, Codable, Sendable {
-    /// The gate is closed, and the sockets wait for the master's word that it still forwards.
+    /// The gate is closed, and the sockets are kept until the master reports that it still forwards to this node.
     case suspended
     /// A new lease has begun, and the kernel is putting back any VIP that is gone.
     case resuming(operation: UInt64)
@@ -27,17 +27,18 @@ struct Drain: Hashable, Codable, Sendable {
   /// The term in which this node was master.
   let term: UInt64
   private let cause: HandoverCause
-  /// The VIPs that are removed in the end, and those of them that are on this host.
+  /// The VIPs to remove when the drain ends. `kept` lists those that are actually on this host.
   var addresses: [VirtualAddress]
   let kept: [VirtualAddress]
   private let links: [DrainRecord.Link]
   private let since: Instant
   private(set) var deadline: Instant
   private var census: ConnectionCensus
-  /// From when on no new connection arrives here; nil until the successor is seen to be master.
+  /// The time after which no new connection arrives at this host; nil until the successor is seen to be master.
   private var settledAt: Instant?
 
-  /// Neighbours have had two announcements by then, and what they sent before has arrived.
+  /// How long clients take to follow a move: by then neighbours have had two announcements, and the packets that they
+  /// sent earlier have arrived.
   static let settlingTime: Duration = .milliseconds(300)
 
   init(
@@ -55,14 +56,14 @@ struct Drain: Hashable, Codable, Sendable {
 
   var isUnderLease: Bool { lapse != .suspended }
 
-  /// Follows a reload, which can shorten a drain but not prolong it.
+  /// Shortens the drain if a reload has reduced `drain`. A reload cannot prolong a drain.
   mutating func limit(to time: Duration) { deadline = min(deadline, since + time) }
 
   /// Records that a master forwards to this node.
   mutating func noteMaster(at now: Instant) { settledAt = settledAt ?? now + Self.settlingTime }
 
-  /// When a routed group withdraws its routes: the successor's have spread by then, and routers that do not prefer
-  /// those have the rest of the drain to follow. Nil until the successor is master.
+  /// When the old master of a BGP group withdraws its routes. The successor's routes have spread by then, and routers
+  /// that do not prefer them have the rest of the drain to follow. Nil until the successor is master.
   var routesEnd: Instant? {
     settledAt.map { settled in
       let start: Instant = settled - Self.settlingTime
@@ -70,7 +71,7 @@ struct Drain: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether no connection is left, and none can follow.
+  /// Whether no open connection is left, and no new one can arrive.
   var isEmpty: Bool { settledAt.map(census.isEmpty) ?? false }
 
   /// When the connections are counted next; nil while a count is under way.
@@ -87,13 +88,13 @@ struct Drain: Hashable, Codable, Sendable {
 
   // MARK: Reports
 
-  /// What the peers are told; nothing once the gate is closed.
+  /// Returns the drain as heartbeats report it; nil once the VIPs are being removed.
   func record(at now: Instant) -> DrainRecord? {
     if case .removing = stage { return nil }
     return DrainRecord(term: term, left: deadline - now, connections: connections, links: links)
   }
 
-  /// What is reset if the drain ends now; nil if no connection is left.
+  /// Returns a report of the connections that are reset if the drain ends now; nil if none is left.
   func loss(by end: DrainEnd, at now: Instant) -> RecentDrainLoss? {
     connections == 0 ? nil : RecentDrainLoss(connections: connections, cause: end.description, after: cause, at: now)
   }
@@ -107,7 +108,7 @@ struct Drain: Hashable, Codable, Sendable {
   }
 }
 
-/// The counts of a drain's connections. The kernel does not say when the last one ends, so it is asked again and again.
+/// Counts a drain's open connections by polling, since the kernel does not report when the last one ends.
 private struct ConnectionCensus: Hashable, Codable, Sendable {
   private(set) var left: Int?
   /// When the next count is due; nil while one is under way.
@@ -115,7 +116,7 @@ private struct ConnectionCensus: Hashable, Codable, Sendable {
   private var most: Int = 0
   private var operation: UInt64 = 0
   private var askedAt: Instant
-  /// When the count was asked for that found `left`.
+  /// When the count that produced `left` was requested.
   private var countedAt: Instant
 
   private static let shortestPause: Duration = .milliseconds(100)
@@ -131,7 +132,7 @@ private struct ConnectionCensus: Hashable, Codable, Sendable {
 
   mutating func hear(_ count: Int?, operation: UInt64, at now: Instant) {
     guard operation == self.operation, dueAt == nil else { return }
-    // Counting takes a tenth of a processor at most.
+    // The pause is ten times as long as the count took, so that counting uses at most a tenth of a CPU.
     dueAt = now + min(max((now - askedAt) * 10, Self.shortestPause), Self.longestPause)
     if let count { (left, most, countedAt) = (count, max(most, count), askedAt) }
   }
@@ -143,11 +144,12 @@ extension DrainRecord {
     self.init(term: term, secondsLeft: UInt32(clamping: seconds), connections: connections, links: links)
   }
 
-  /// Where this host takes frames for some VIPs; nil if it cannot say that of each interface.
+  /// Returns this host's MAC address on each interface of the VIPs, for the successor to forward to. Returns nil if an
+  /// interface has no unicast MAC address, or there are too many interfaces.
   static func links(for addresses: [VirtualAddress], _ context: Context) -> [Link]? {
     var interfaces: Set<String> = []
     var links: [Link] = []
-    // A link-local address may be on several interfaces, so it stands for one only if no other can.
+    // The same link-local address may be on several interfaces, so it identifies an interface only as a last resort.
     let ordered: [VirtualAddress] =
       addresses.filter { !$0.address.isLinkLocal } + addresses.filter(\.address.isLinkLocal)
     for address in ordered where interfaces.insert(address.interface).inserted {
@@ -160,12 +162,12 @@ extension DrainRecord {
   }
 }
 
-/// Keeps a loss for long enough that a waiting command sees it.
+/// Remembers the connections that a move has reset, for long enough that a waiting command can report them.
 struct RecentDrainLoss: Hashable, Codable, Sendable {
   private let loss: DrainLoss
   private let until: Instant
-  /// Only `baton handover` waits on another node. Other moves may concern all groups at once, and would swell the
-  /// heartbeats.
+  /// Whether heartbeats carry the loss. They do only after `baton handover`, which may be waiting on another node.
+  /// Other moves may concern all groups at once, and would swell the heartbeats.
   private let concernsPeers: Bool
 
   private static let lifetime: Duration = .seconds(5)

@@ -4,7 +4,7 @@ import Base
 import Heartbeats
 import Settings
 
-/// The facts about a group that decide on a drain, as they are at one moment.
+/// A snapshot of the facts about a group that decide whether it can drain.
 struct DrainRules {
   let id: WireID
   let settings: GroupSettings
@@ -21,13 +21,13 @@ struct DrainRules {
 
   var time: Duration? { settings.delivery.drainOrOverlap }
 
-  /// Whether routers bring the old master its packets, so that the successor forwards nothing.
+  /// Whether the group uses BGP, where routers still deliver to the old master and the successor forwards nothing.
   var isOverlap: Bool { settings.delivery.isRouted }
 
   /// Whether two hosts may serve the group, each its own connections.
   var allowsTwoHosts: Bool { settings.safety == .available && settings.vrrp == nil }
 
-  /// Why this node cannot drain, or go on with that; nil when it can.
+  /// Why this node cannot begin or continue a drain; nil when it can.
   var obstacle: String? {
     if time == nil || !allowsTwoHosts { return "the configuration has no drain for the group" }
     if isSuperseded { return "its database is superseded" }
@@ -39,7 +39,7 @@ struct DrainRules {
     return unfitness.isFault ? unfitness.description : nil
   }
 
-  /// Why the other nodes must not wait for this one while there is no master; nil when they should.
+  /// Why this draining node cannot take the group back while there is no master; nil if it can, and peers wait for it.
   var obstacleToTakingBack: String? {
     if let unfitness, unfitness != .holdDown { return unfitness.description }
     let unaware: Int? = peers.indices.first {
@@ -48,7 +48,7 @@ struct DrainRules {
     return unaware.map { "there is no master, and \(context.names[$0]) runs a version that does not wait for a drain" }
   }
 
-  /// Whether the packets of old connections still arrive here once that node is master.
+  /// Whether packets of existing connections still reach this host while the given node is master.
   func isReached(beside master: Int) -> Bool { isOverlap || peers[master].record?.forwards == true }
 
   /// The drain that this master would begin now; nil if it would begin none.
@@ -59,7 +59,7 @@ struct DrainRules {
     return Drain(term: term, cause: cause, settings, kept: servable, links: links, from: context.now, until: deadline)
   }
 
-  /// Where the successor forwards frames to; nil if that cannot be said.
+  /// The MAC addresses to which the successor forwards frames; nil if they cannot be determined.
   private var links: [DrainRecord.Link]? { isOverlap ? [] : DrainRecord.links(for: servable, context) }
 
   var whyNoneIsPlanned: String {

@@ -1,18 +1,19 @@
-// The successor's half of a drain. Forwarding is prepared once, before the node says that it is ready, since only from
-// then on does the kernel know which connections are this host's. Afterwards the chain can only shrink.
+// The successor's half of a drain: forwarding packets to the old masters. It is set up once, before the node reports
+// ready, since only from then on does the kernel track which connections are this host's. Afterwards the chain of
+// draining nodes can only shrink.
 
 import Base
 import Heartbeats
 
 struct Forwarder: Hashable, Codable, Sendable {
-  /// What the kernel was last asked for.
+  /// The draining nodes to which the kernel was last told to forward, newest first.
   private(set) var chain: [Forwarding.Hop] = []
   private var addresses: [VirtualAddress] = []
   private var preparation: Preparation?
-  /// The operation that made the chain. Failures of earlier ones do not count.
+  /// The number of the operation that set up the current chain. Failures of earlier operations are ignored.
   private var firstOperation: UInt64 = 0
 
-  /// The drains of the hops, by node name, as they were last reported.
+  /// The last reported drain of each node in the chain, by node name.
   private var reported: [String: Report] = [:]
 
   private struct Report: Hashable, Codable {
@@ -20,10 +21,10 @@ struct Forwarder: Hashable, Codable, Sendable {
     var absentSince: Instant?
   }
 
-  /// What was done for one offer.
+  /// The state of setting up forwarding for one handover offer.
   private struct Preparation: Hashable, Codable {
     let offerer: String
-    /// Until when the kernel's answer is waited for; nil once it is not any more.
+    /// The deadline for the kernel's answer; nil once that answer is no longer waited for.
     var until: Instant?
     var fault: DrainCause?
   }
@@ -53,7 +54,8 @@ struct Forwarder: Hashable, Codable, Sendable {
     }
   }
 
-  /// Asks the kernel once for each offer. Until when its answer is waited for; nil if it is not.
+  /// Asks the kernel to set up forwarding, once for each offer. Returns the deadline for the kernel's answer, or nil if
+  /// there is nothing to wait for.
   mutating func prepare(for offerer: Int, _ rules: DrainRules, _ pass: inout Pass) -> Instant? {
     let name: String = pass.context.names[offerer]
     guard !hasBegun(for: name) else { return preparation?.until }
@@ -67,12 +69,12 @@ struct Forwarder: Hashable, Codable, Sendable {
     return preparation?.until
   }
 
-  /// Keeps why the preparation has failed, for the offerer to report before it moves.
+  /// Records why forwarding could not be set up, so that the offering master can report that before it hands over.
   mutating func noteFault(_ cause: String) { preparation?.fault = DrainCause(cause) }
 
   func fault(for offerer: String) -> DrainCause? { hasBegun(for: offerer) ? preparation?.fault : nil }
 
-  /// Takes the kernel's answer. Whether it concerns the present chain.
+  /// Records that the kernel has answered an operation. Returns whether the operation concerns the current chain.
   mutating func hear(operation: UInt64) -> Bool {
     if operation == firstOperation { preparation?.until = nil }
     return operation >= firstOperation && !chain.isEmpty
@@ -80,10 +82,10 @@ struct Forwarder: Hashable, Codable, Sendable {
 
   // MARK: Following the drains
 
-  /// The hops that are still needed, in their order.
+  /// Returns the draining nodes to which this host must still forward, newest first.
   ///
   /// - Parameters:
-  ///   - term: That of this node's drain, if it must leave newer drains to others.
+  ///   - term: The term of this node's own drain, if only older drains are to be included.
   ///   - head: The master of a group that this node drains. If it is a hop, it has taken the group back and has older
   ///     connections.
   func neededChain(before term: UInt64?, head: Int?, _ peers: PeerTable, _ context: Context) -> [Forwarding.Hop] {
@@ -99,7 +101,8 @@ struct Forwarder: Hashable, Codable, Sendable {
     .sorted { $0.term > $1.term }.map(\.hop)
   }
 
-  /// A draining node has a ride-through's time to return from a hiccup. If it was cut off, it returns as a stand-in.
+  /// Keeps a silent draining node in the chain for the `ride-through` time, so that it can return from a hiccup. If it
+  /// was cut off, it returns as a provisional master.
   mutating func reviewAbsences(_ rules: DrainRules, _ pass: inout Pass) {
     let former: [String: Report] = exchange(&reported, with: [:])
     for node in pass.context.names.indices where forwards(to: pass.context.names[node]) {
@@ -123,12 +126,14 @@ struct Forwarder: Hashable, Codable, Sendable {
   mutating func review(beside drain: Drain?, _ rules: DrainRules, _ pass: inout Pass) {
     guard !isIdle else { return }
     let (peers, handover, isDraining) = (rules.peers, rules.handover, drain?.stage == .running)
-    // A draining node that refuses after it was ready is at the front of the master's chain, until that one takes the group back.
+    // A draining node that reported ready and then refused the offer still heads the master's chain, until that master
+    // takes the group back.
     let isOffered: Bool =
       (rules.state == .backup || rules.state == .master) && peers.offerer(pass.context) != nil
       && (handover?.phase != .refuse || isDraining)
     if !isOffered { preparation = nil }
-    // Also a master that is letting go: a node that drains would give up just before it can take the group back.
+    // A master keeps forwarding even while it releases the group. Otherwise a draining node would give up just before
+    // it can take the group back.
     guard rules.allowsTwoHosts, isOffered || rules.state == .master || rules.mayResume || isDraining else {
       return stop(rules.id, &pass)
     }
@@ -149,7 +154,7 @@ struct Forwarder: Hashable, Codable, Sendable {
     pass.tellPeers()
   }
 
-  /// Stops, and does not begin again for the same offer.
+  /// Stops forwarding. It is not set up again for the same handover offer.
   mutating func stop(_ group: WireID, _ pass: inout Pass) {
     preparation?.until = nil
     guard !chain.isEmpty else { return }

@@ -1,4 +1,5 @@
-// A takeover may follow a mere hiccup of the master, so it is provisional at first. Docs/Design/Election.md#ride-through
+// A takeover may follow a mere hiccup of the master, so it is provisional at first.
+// Docs/Design/Election.md#ride-through
 //
 //     old master                          successor
 //     stalls, or is cut off               holds the clients, takes over
@@ -9,35 +10,35 @@ import Base
 import Heartbeats
 import Settings
 
-/// Both roles of one node in a group's ride-through.
+/// The state of a group's ride-through on this node, both as the old master and as the provisional successor.
 struct RideThrough: Hashable, Codable, Sendable {
   private var standIn = StandIn()
-  /// Whether this node keeps its sockets and wants the group back.
+  /// Whether this node has lost the group in a hiccup, keeps its sockets and wants the group back.
   private(set) var awaitsReturn = false
 
-  /// The old master that this node stands in for, or has barred.
+  /// The old master from which this node has taken over provisionally, or which it has barred for crashing.
   var displaced: Displacement? { standIn.displaced }
   var isProvisional: Bool { standIn.isProvisional }
 
   // MARK: As the old master
 
-  /// A killed agent cannot know which groups it served. A master that has not displaced this node corrects that.
+  /// Makes an agent that was killed and restarted ask for the group back, since it cannot know whether it served it.
+  /// The wish is dropped when a master turns out not to have displaced this node.
   mutating func noteRestart(_ settings: GroupSettings) { awaitsReturn = settings.rideThrough > .zero }
 
-  /// This master lets go through no decision of its own. A provisional one has no claim: the older connections are
-  /// elsewhere.
+  /// Records that this master has lost the group involuntarily and wants it back. A provisional master does not ask for
+  /// it back, since the older connections are on another node.
   mutating func noteInterruption(_ settings: GroupSettings, _ pass: inout Pass) {
     guard settings.rideThrough > .zero, !standIn.isProvisional else { return }
     setAwaiting(true, settings, &pass)
   }
 
-  /// Whether a master stands in for this node, which wants the group back.
+  /// Whether this node wants the group back, and the given master reports a provisional takeover from this node.
   func isInvited(by master: Int, _ peers: PeerTable, _ context: Context) -> Bool {
     awaitsReturn && peers.standsInForThisNode(master, context)
   }
 
-  /// Gives up the return of a node that is not master, once the move is final or the node cannot take the group in
-  /// time.
+  /// Stops waiting to get the group back, once the move is final or this node cannot take the group in time.
   private mutating func reviewReturn(
     _ ineligibility: Ineligibility?,
     _ settings: GroupSettings,
@@ -66,9 +67,9 @@ struct RideThrough: Hashable, Codable, Sendable {
     _ peers: PeerTable,
     _ pass: inout Pass
   ) {
-    // A node that waits for the group itself has the older connections.
+    // A node that awaits the group's return has the older connections itself, so its takeover is not provisional.
     guard !awaitsReturn else { return }
-    // A move that needed the operator is final.
+    // A takeover by a `handover-only` node needed the operator, and is therefore final.
     guard !handovers.policy.lists(pass.here, settings, pass.context) else { return }
     standIn.begin(after: oldMaster, handovers, settings, peers, &pass)
   }
@@ -77,8 +78,8 @@ struct RideThrough: Hashable, Codable, Sendable {
 
   func standsIn(for node: WireID) -> Bool { displaced == Displacement(node: node, isBarred: false) }
 
-  /// Whether a manual handover had suspended this node's failback before it stood in for that node. That holds again
-  /// after the node's return.
+  /// Whether a manual handover had suspended this node's failback before it provisionally took over from `node`. The
+  /// suspension applies again once that node has the group back.
   func wasPreemptionHeld(beforeStandingInFor node: WireID) -> Bool { standsIn(for: node) && standIn.wasPreemptionHeld }
 
   mutating func handedOver(to node: Int, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
@@ -87,7 +88,7 @@ struct RideThrough: Hashable, Codable, Sendable {
 
   // MARK: In either role
 
-  /// Ends a provisional takeover, or the wait for one's end, when the move has become final.
+  /// Ends this node's provisional takeover, or its wait to get the group back, when the move has become final.
   ///
   /// - Parameter ineligibility: Needed only while `awaitsReturn`.
   mutating func review(
@@ -114,7 +115,7 @@ struct RideThrough: Hashable, Codable, Sendable {
     if !keepsAddresses { standIn.stopHolding(settings, &pass) }
   }
 
-  /// This node is master, and the kernel has been asked for the addresses.
+  /// Ends the wait to get the group back, once this node is master and has asked the kernel to add the VIPs.
   mutating func notePromotion(because reason: Reason, _ settings: GroupSettings, _ pass: inout Pass) {
     if case .handedOverBy(_, .hiccup, _) = reason {
       pass.journal(.rideThrough(group: settings.name, node: pass.context.names[pass.here], .returned(after: nil)))
@@ -122,7 +123,7 @@ struct RideThrough: Hashable, Codable, Sendable {
     setAwaiting(false, settings, &pass)
   }
 
-  /// Ends everything, since the group has other addresses or another name now, or is gone.
+  /// Ends the ride-through, because a reload has changed the group's VIPs or name, or removed the group.
   mutating func abandon(_ former: GroupSettings, _ pass: inout Pass) {
     standIn.end(.reloaded, former, &pass)
     standIn.stopHolding(former, &pass)

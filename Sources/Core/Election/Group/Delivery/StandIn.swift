@@ -12,31 +12,33 @@ struct StandIn: Hashable, Codable, Sendable {
     let name: String
     let since: Instant
     var deadline: Instant
-    /// Whether the old master has been heard again, and so has had its grace.
+    /// Whether the old master has been heard again, and the deadline has therefore been extended once.
     var isHeard = false
-    /// Whether a manual handover had suspended this node's preemption. That holds again after the return.
+    /// Whether a manual handover had suspended this node's preemption. The suspension applies again once the old master
+    /// has the group back.
     let wasPreemptionHeld: Bool
   }
 
-  /// The node that the last master has stood in for.
+  /// An earlier master's right to get the group back, as reported by the provisional master that replaced it.
   private struct Claim: Hashable, Codable {
     let node: WireID
     let deadline: Instant
   }
 
   private var tenure: Tenure?
-  /// Kept for a takeover from a successor that stalls too, as hosts on one hypervisor do.
+  /// The earlier master's right to return, remembered in case this node takes over from a provisional master that
+  /// stalls too, as hosts on one hypervisor do.
   private var claim: Claim?
-  /// Whether the kernel was told to hold clients. That outlasts the tenure by a drain, in which late packets would
-  /// still be reset here.
+  /// Whether the kernel was told not to reset the old master's connections. This lasts through the drain that follows a
+  /// provisional takeover, since late packets would otherwise be reset by this host.
   private var isHolding = false
   private var limit = CrashLimit()
 
   var isProvisional: Bool { tenure != nil }
-  /// Whether this node's preemption was suspended before it stood in.
+  /// Whether this node's preemption was suspended before its provisional takeover.
   var wasPreemptionHeld: Bool { tenure?.wasPreemptionHeld ?? false }
 
-  /// What the peers are told while this node is master.
+  /// The old master that this master's heartbeats name, as provisionally replaced or as barred.
   var displaced: Displacement? {
     tenure.map { Displacement(node: $0.oldMaster, isBarred: false) }
       ?? limit.barred.map { Displacement(node: $0, isBarred: true) }
@@ -44,7 +46,7 @@ struct StandIn: Hashable, Codable, Sendable {
 
   /// Makes the takeover that follows provisional, if the node with the clients' connections may only have had a hiccup.
   ///
-  /// - Parameter oldMaster: The node that has just lost the group. It may itself have stood in for another.
+  /// - Parameter oldMaster: The node that has just lost the group. It may itself have been a provisional master.
   mutating func begin(
     after oldMaster: Int?,
     _ handovers: Handovers,
@@ -56,7 +58,7 @@ struct StandIn: Hashable, Codable, Sendable {
     guard settings.rideThrough > .zero, pass.context.isGated else { return }
     let waiting: [Int] = pass.context.ids.indices.filter { peers.report(of: $0, pass.context)?.awaitsReturn == true }
     let former: Int? = claim.take().flatMap { pass.now < $0.deadline ? pass.context.ids.firstIndex(of: $0.node) : nil }
-    // Every killed agent awaits a return. A `handover-only` node gets back only what it is known to have had.
+    // Every killed agent asks for the group back, so a `handover-only` node counts only if it is known to have had it.
     let claimants: [Int] = (waiting + [former, oldMaster].compactMap(\.self)).filter { node in
       node == former || !handovers.policy.lists(node, settings, pass.context)
         || handovers.moves.wasMaster(pass.context.ids[node], since: handovers.policy.term)
@@ -79,27 +81,29 @@ struct StandIn: Hashable, Codable, Sendable {
 
   func hasClaim(at now: Instant) -> Bool { claim.map { now < $0.deadline } ?? false }
 
-  /// Takes note of whom another master stands in for.
+  /// Remembers the node that another master has provisionally replaced, in case this node takes over next.
   mutating func note(_ displaced: Displacement?, _ settings: GroupSettings, at now: Instant) {
     guard let displaced, !displaced.isBarred else { return claim = nil }
     if claim?.node != displaced.node { claim = Claim(node: displaced.node, deadline: now + settings.rideThrough) }
   }
 
-  /// Whether nothing shows that a node has given the group up.
+  /// Whether the node may still come back for the group: it supports ride-through, and has not stopped or given up.
   private static func mayReturn(_ node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
     guard context.peers[node].knowsRideThrough, context.peers[node].death != .shutdownNotice else { return false }
     return peers.report(of: node, context).map { $0.state == .master || $0.awaitsReturn } ?? true
   }
 
-  /// The time that an old master that was heard in time gets for its hold-down and its request.
+  /// Returns the time that a returning old master gets to finish its hold-down and request the group.
   static func grace(_ context: Context) -> Duration { context.timing.detectionTime() + Timing.phaseDeadline }
 
-  /// A restarted agent may not ask for votes for as long as the timeout that it has stored, which may have grown.
+  /// Returns the extra time that a restarted agent gets with a quorum. It may not ask for votes for as long as its
+  /// stored timeout, which may have grown to the maximum.
   private static func muteness(_ settings: GroupSettings) -> Duration {
     settings.safety == .quorum ? AdaptiveTimeout.longest : .zero
   }
 
-  /// Ends the tenure of a master when the move has become final.
+  /// Makes the provisional takeover final if its time is up, the old master will not return or this node is in
+  /// maintenance.
   ///
   /// - Parameter offeredTo: The node to which the group is being handed over.
   mutating func review(offeredTo: Int?, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
@@ -118,7 +122,7 @@ struct StandIn: Hashable, Codable, Sendable {
     if pass.wait(for: .rideThrough, until: current.deadline) == .over { end(.timeout, settings, &pass) }
   }
 
-  /// Makes the move final.
+  /// Makes a provisional takeover final, and logs the cause.
   mutating func end(_ cause: RideThroughStep.Cause, _ settings: GroupSettings, _ pass: inout Pass) {
     guard let former = tenure.take() else { return }
     claim = cause == .moved ? Claim(node: former.oldMaster, deadline: former.deadline) : nil
@@ -126,7 +130,7 @@ struct StandIn: Hashable, Codable, Sendable {
     pass.tellPeers()
   }
 
-  /// Ends the tenure if the node that gets the group is the old master.
+  /// Ends the provisional takeover if the group has been handed back to the old master.
   mutating func handedOver(to node: Int, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
     guard let former = tenure, former.oldMaster == pass.context.ids[node] else { return }
     tenure = nil
