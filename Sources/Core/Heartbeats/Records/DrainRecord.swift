@@ -2,10 +2,10 @@
 
 import Base
 
-/// What a node reports that drains a group, or offers it and wants to.
+/// The report of a node that drains a group, or of a master that offers the group and plans to drain.
 package struct DrainRecord: Hashable, Codable, Sendable {
-  /// Where the sender takes frames for one of its interfaces. Hosts may name interfaces differently, so a VIP stands
-  /// for it.
+  /// The sender's MAC address on one interface, to which frames are forwarded. A VIP identifies the interface, since
+  /// hosts may name interfaces differently.
   package struct Link: Hashable, Codable, Sendable {
     package let address: IPAddress
     package let mac: HardwareAddress
@@ -15,7 +15,7 @@ package struct DrainRecord: Hashable, Codable, Sendable {
 
   /// The term in which the sender was master, or still is. It orders the drains of a group.
   package var term: UInt64
-  /// Rounded up.
+  /// The seconds until the drain's deadline, rounded up.
   package var secondsLeft: UInt32
   /// The connections that are left; nil until they have been counted. Less than `UInt32.max`.
   package var connections: UInt32?
@@ -30,7 +30,7 @@ package struct DrainRecord: Hashable, Codable, Sendable {
 
 /// Why a planned move breaks connections despite `drain`, in the form that a heartbeat carries.
 package struct DrainCause: Hashable, Codable, Sendable {
-  /// Printable ASCII.
+  /// The cause as printable ASCII, of at most `longest` bytes.
   package let text: String
 
   package static let longest: Int = 180
@@ -40,7 +40,7 @@ package struct DrainCause: Hashable, Codable, Sendable {
 
 /// The connections that a former master has reset, at the end of a drain or in place of one.
 package struct DrainLoss: Hashable, Codable, Sendable {
-  /// Nil if they were not counted. Less than `UInt32.max`.
+  /// The number of connections that were reset; nil if they were not counted. Less than `UInt32.max`.
   package let connections: UInt32?
   package let cause: DrainCause
 
@@ -48,6 +48,6 @@ package struct DrainLoss: Hashable, Codable, Sendable {
 }
 
 extension HardwareAddress {
-  /// Whether frames to it go to one host.
+  /// Whether this is a unicast MAC address other than all zeros.
   package var isOfHost: Bool { !isMulticast && self != .zero }
 }

@@ -1,4 +1,4 @@
-// What nodes report on groups: where each stands, what it could do, and how far a handover is.
+// A node's report on a group in a heartbeat: its state, its eligibility, and the progress of a handover.
 
 import Base
 
@@ -14,89 +14,92 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var effectivePriority: UInt8
   /// Whether the sender may hold the group.
   package var isEligible: Bool
-  /// How many of the group's addresses the sender cannot serve; the most that it says is 65,535.
+  /// The number of the group's VIPs that the sender cannot serve, capped at 65,535.
   package var lacking: UInt16 = 0
-  /// How many of those only lack a BGP session.
+  /// The number of VIPs in `lacking` that only lack a BGP session.
   package var unrouted: UInt16 = 0
-  /// Nil without `bgp`, with anycast, and from a release that does not compare sessions.
+  /// The sender's BGP sessions. Nil without `bgp`, with anycast, and from a release that does not compare them.
   package var bgpSessions: BGPSessionRecord?
   /// Whether the sender would be eligible if the operator handed it the group.
   package var awaitsOperator: Bool = false
-  /// Whether the receiver, which is not master, was the last one. Only said to a node that needs the operator.
+  /// Whether the receiver was the last master and no longer is. Only sent to a `handover-only` node.
   package var namesLastMaster: Bool = false
-  /// Nil in a group without `handover-only`, and from a release that follows only its own file.
+  /// The sender's `handover-only` lists. Nil in a group without any, and from a release that follows only its own file.
   package var handoverOnly: HandoverOnlyRecord?
-  /// Whether the sender claims the group: it is about to become master, once a program of its own has been asked
-  /// whether it may, or the better nodes have answered that they let it.
+  /// Whether the sender claims the group: it is about to become master, and waits only for its `before-promote` hook or
+  /// for the peers' votes.
   package var isClaiming: Bool
-  /// Whether the receiver has been heard to claim the group, and not to claim it no longer.
+  /// Whether the receiver's last report that the sender has heard claims the group. This acknowledges the claim.
   package var hearsClaim: Bool
   /// Whether the sender was master and has given way to another one.
   package var hasYielded: Bool
-  /// Whether the sender is one of the group's voters and knows it.
+  /// Whether the sender knows that the group uses a quorum, and acts as a voter.
   package var votes = false
   /// Whether the sender, as a voter, has promised the group to the receiver.
   package var grants = false
-  /// Whether the sender hears a master other than the receiver, from which it may have the term.
+  /// Whether the sender hears a master other than the receiver, from which its `term` may come.
   package var hearsMaster = false
   /// When the sender, or its predecessors by handover, became master, by the sender's clock. Sent only by a master that
   /// yields to a longer-serving one; nil once it has found that the receiver has not served longer.
   package var masterSince: Instant?
-  /// When the program of `master` or `before-promote` last ended on the sender, by its clock. A master does not say so.
+  /// When the sender's `master` or `before-promote` hook last ended, by the sender's clock. A master does not send
+  /// this.
   package var hookEndedAt: Instant?
-  /// The sender's drain. That of a master is only wanted, and comes with an offer.
+  /// The sender's running drain. From a master, it is the drain that is planned, and comes with a handover offer.
   package var drain: DrainRecord?
-  /// Whether the sender forwards to the receiver what belongs to none of its own connections.
+  /// Whether the sender forwards to the draining receiver the packets that belong to none of its own connections.
   package var forwards: Bool = false
   /// Why the sender cannot forward to the receiver, whose offer it answers.
   package var forwardingFault: DrainCause?
-  /// What the sender has just reset after a planned move.
+  /// The connections that the sender has just reset after a handover.
   package var drainLoss: DrainLoss?
   /// The step of a handover that the sender is at.
   package var handover: HandoverPhase
-  /// The addressee of that step; `.none` without a step, or for a withdrawn release.
+  /// The node to which the handover phase is addressed; `.none` without a handover, or for a withdrawn release.
   package var handoverPeer: WireID
   /// Why a handover was begun; meaningful with `handover`.
   package var cause: HandoverCause
-  /// Four bits for each probe, in the order of the configuration: `ProbeVerdict`.
+  /// The sender's probe verdicts, as a four-bit `ProbeVerdict` for each probe in the order of the configuration.
   package var verdicts: UInt64
-  /// Which probes those are, `GroupSettings.probeList`; nil as long as sender and receiver have the same configuration.
+  /// Identifies the probes in `verdicts` (`GroupSettings.probeList`); nil while sender and receiver have the same
+  /// configuration.
   package var probeList: WireID?
   /// The hooks whose last run has failed on the sender.
   package var failedHooks = HookSet()
-  /// Whether the sender is master, and the cloud is not known to point at it yet.
+  /// Whether the sender is master, and its provider has not yet confirmed that the cloud routes the VIPs to it.
   package var awaitsCloud: Bool = false
-  /// The kind of reason for the sender's state.
+  /// The numeric code of the `Reason` for the sender's state.
   package var reason: UInt8
-  /// What the sender finds when it asks the receiver's service; nil where it does not ask, or has found nothing yet.
+  /// The sender's verdicts from probing the receiver's service; nil if it does not probe it, or has no verdict yet.
   package var findings: Findings?
-  /// The group's addresses, and those of them that the sender's configuration has in another group; nothing as long as
+  /// The group's VIPs. `leaving` lists those that the sender's configuration has in another group. Both are empty while
   /// sender and receiver have the same configuration.
   package var addresses = AddressSpans()
   package var leaving = AddressSpans()
-  /// Whether `addresses` are no VIPs but `GroupSettings.standIns`.
+  /// Whether `addresses` holds placeholders that identify a group without VIPs (`GroupSettings.standIns`).
   package var hasStandIns: Bool = false
-  /// A hash of the exact addresses, where there are too many spans for `addresses` to tell them.
+  /// A hash of the exact VIPs, sent when they form too many ranges for `addresses` to list them exactly.
   package var addressDigest: UInt64?
   /// Whether the sender does not preempt, because of a manual handover.
   package var holdsFailback: Bool = false
   /// Whether the sender runs the group with `mode: anycast`, and so is master beside others.
   package var isAnycast: Bool = false
-  /// The old master, while the sender's takeover is provisional or bars that node's failback. Only a master says so.
+  /// The old master, while the sender's takeover is provisional or that node is barred. Only a master sends this.
   package var displaced: Displacement?
   /// Whether the sender may have lost the group in a hiccup, and keeps its sockets until the move is final.
   package var awaitsReturn: Bool = false
-  /// The term in which the sender was master, if it asks to go first now that the group has none.
+  /// The term in which the sender was master, if it asks to resume ahead of higher-ranked nodes while there is no
+  /// master.
   package var resumes: UInt64?
   /// The term of the manual handover by which the sender is master.
   package var lastingSince: UInt64?
-  /// Nil unless the receiver stands in for the sender, which has never lost its lease and stays master.
+  /// Set if the receiver has taken over provisionally, although the sender never lost its lease and stays master.
   package var servesOn: UnbrokenService?
   /// Whether the sender's gate is closed, so that it is master only until its kernel has removed the VIPs.
   package var isFenced: Bool = false
-  /// The round in which the sender asks its backups to probe afresh, before a move for a probe. Only a master says so.
+  /// The number of the round in which a master asks its backups to rerun their probes, before a probe moves the group.
   package var recheck: UInt32?
-  /// The receiver's round in which the sender's probes have passed.
+  /// The number of the receiver's `recheck` round in which the sender has rerun its probes and they have passed.
   package var rechecked: UInt32?
   /// Whether a probe fails on the sender, and a hook's grace or `debounce` keeps that from counting.
   package var isRestarting: Bool = false
@@ -146,7 +149,7 @@ package struct GroupRecord: Hashable, Codable, Sendable {
 
 /// Tells a provisional successor that the old master has never lost its lease, so the successor must yield.
 package struct UnbrokenService: Hashable, Codable, Sendable {
-  /// Whether the master is known to have received frames while it did not hear that node.
+  /// Whether the old master is known to have received frames while it did not hear the successor.
   package let hadTraffic: Bool
 
   package init(hadTraffic: Bool) { self.hadTraffic = hadTraffic }
@@ -161,15 +164,14 @@ package struct Displacement: Hashable, Codable, Sendable {
   package init(node: WireID, isBarred: Bool) { (self.node, self.isBarred) = (node, isBarred) }
 }
 
-/// What a node finds when it asks the service on another one.
+/// One node's verdicts from probing the service on another node.
 package struct Findings: Hashable, Codable, Sendable {
   /// Four bits for each probe, like `GroupRecord.verdicts`; not 0.
   package let verdicts: UInt64
-  /// Which probes these are: `GroupSettings.probeList` of the sender. A receiver with another list reads nothing from
-  /// it.
+  /// Identifies the probes: the sender's `GroupSettings.probeList`. A receiver with another list ignores the verdicts.
   package let list: WireID
 
-  /// Findings; nil when nothing was found.
+  /// Returns nil if no probe has a verdict yet.
   package init?(verdicts: UInt64, list: WireID) {
     guard verdicts != 0 else { return nil }
     self.verdicts = verdicts
@@ -177,15 +179,15 @@ package struct Findings: Hashable, Codable, Sendable {
   }
 }
 
-/// The states that operators know.
+/// The state of a group on one node, as operators see it.
 package enum GroupState: UInt8, Hashable, Sendable, CaseIterable, CustomStringConvertible, Codable {
-  /// Listening, before taking part.
+  /// The node listens for a master before it takes part in the election.
   case initial = 0
   /// Ready to take over.
   case backup = 1
-  /// Holding the addresses, or about to.
+  /// The node holds the VIPs, or is adding or removing them.
   case master = 2
-  /// Own probes or links forbid to hold them.
+  /// The node may not hold the VIPs, for example because of a failing probe or link.
   case fault = 3
 
   package var description: String {
@@ -231,7 +233,7 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
   /// Whether the group moves even to a node whose configuration lacks some of the VIPs.
   package var isForced: Bool { self == .shutdown || self == .probe || self == .degraded || self == .superseded }
 
-  /// Whether the group may go to an unhealthy node for it.
+  /// Whether a handover with this cause may go to an unhealthy node, when all nodes are unhealthy.
   package var movesUnhealthyGroup: Bool { self == .shutdown || self == .hiccup }
 
   package var description: String {

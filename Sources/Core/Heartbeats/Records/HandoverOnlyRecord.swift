@@ -5,16 +5,16 @@ import Base
 /// The `handover-only` list of a master. Of two lists, the greater one is the later.
 package struct HandoverOnlyList: Hashable, Comparable, Codable, Sendable {
   package let term: UInt64
-  /// Counts the lists of one term from 1. It is 0 if the master has sent none, as earlier releases do.
+  /// Numbers the lists of one term from 1. It is 0 if the master has sent no list, as with earlier releases.
   package let revision: UInt32
-  /// In ascending order.
+  /// The `handover-only` nodes, in ascending order of their IDs.
   package let nodes: [WireID]
 
   package init(term: UInt64, revision: UInt32 = 0, nodes: [WireID] = []) {
     (self.term, self.revision, self.nodes) = (term, revision, nodes.sorted())
   }
 
-  /// Reads what `text` writes.
+  /// Parses the form that is stored in etcd, which the `text` property produces. Returns nil if it is malformed.
   package init?(text: String) {
     let words: [Substring] = text.split(separator: " ")
     let nodes: [WireID] = words.dropFirst(2).compactMap { UInt32($0, radix: 16).map(WireID.init(rawValue:)) }
@@ -24,7 +24,7 @@ package struct HandoverOnlyList: Hashable, Comparable, Codable, Sendable {
     self.init(term: term, revision: revision, nodes: nodes)
   }
 
-  /// The form in which etcd keeps it.
+  /// The list as it is stored in etcd: term, revision and node IDs, separated by spaces.
   package var text: String { (["\(term)", "\(revision)"] + nodes.map(\.description)).joined(separator: " ") }
 
   package var isKnown: Bool { revision > 0 }
@@ -46,7 +46,7 @@ package struct HandoverOnlyRecord: Hashable, Codable, Sendable {
   package static let mostNodes: Int = 16
 
   package let list: HandoverOnlyList
-  /// In ascending order.
+  /// The `handover-only` nodes in the node's own configuration file, in ascending order of their IDs.
   package let file: [WireID]
 
   package init(list: HandoverOnlyList, file: [WireID]) { (self.list, self.file) = (list, file.sorted()) }

@@ -1,6 +1,5 @@
-// What nodes report to each other. A regular heartbeat goes to one peer over one path and says all that the sender has
-// to say, so that losing any of them costs nothing but time: the next says it all again. Docs/Reference/WireFormat.md
-// has the bytes.
+// The message that nodes exchange. A regular heartbeat goes to one peer over one path and carries the sender's whole
+// state, so losing one costs only time: the next repeats everything. Docs/Reference/WireFormat.md has the bytes.
 
 import Base
 
@@ -12,7 +11,7 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var receiver: WireID
   /// A random number drawn by the sender at start: tells one incarnation of an agent from the next.
   package var bootID: UInt64
-  /// The receiver's boot id as the sender has admitted it; 0 for none.
+  /// The receiver's boot ID that the sender has accepted as current; 0 for none.
   package var receiverBootID: UInt64
   /// The path's position in both nodes' address lists.
   package var path: UInt8
@@ -22,13 +21,13 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var sentAt: Int64
   /// `sentAt` of the last heartbeat that the sender received on this path; 0 for none.
   package var echo: Int64
-  /// How long before `sentAt` that one arrived, in microseconds.
+  /// How long before `sentAt` the heartbeat named by `echo` arrived, in microseconds.
   package var echoAge: UInt32
   /// A nonce to be answered at once; 0 for none.
   package var challenge: UInt64
-  /// The nonce that is hereby answered; 0 for none.
+  /// The receiver's challenge nonce that this heartbeat answers; 0 for none.
   package var response: UInt64
-  /// The loss that the sender measures on this path, in 1/255.
+  /// The packet loss that the sender measures on this path, in units of 1/255.
   package var loss: UInt8
   /// The sender's heartbeat interval, in microseconds.
   package var interval: UInt32
@@ -41,7 +40,7 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var groups: [GroupRecord]
   /// The etcd cluster whose votes the sender counts; nil when it names none.
   package var arbiter: StoreIdentity?
-  /// What the sender says of its host; nil from 0.1.0, and in a death notice.
+  /// The sender's report on its host; nil from release 0.1.0, and in a death notice.
   package var host: HostRecord?
   /// Outages for the receiver's journal, which the daemon adds where there is room.
   package var outages: [OutageNotice] = []
@@ -95,9 +94,10 @@ package struct Heartbeat: Hashable, Codable, Sendable {
     package static let maintenance = Flags(rawValue: 2)
     /// The sender hears the receiver: the session is two-way.
     package static let hearsReceiver = Flags(rawValue: 4)
-    /// The sender wants to hear at once what the receiver says of the groups in this heartbeat.
+    /// The sender asks the receiver to report at once on the groups in this heartbeat.
     package static let asks = Flags(rawValue: 16)
-    /// The sender, as a voter, has not promised the receiver all that it is master of. So this answers nothing.
+    /// The sender withholds its vote for some group of which the receiver may be master, so this heartbeat does not
+    /// renew the receiver's quorum lease.
     package static let withholds = Flags(rawValue: 32)
     /// Sent by the sender's guardian: the agent is gone or has hung, and the host answers for nothing any more.
     package static let obituary = Flags(rawValue: 8)

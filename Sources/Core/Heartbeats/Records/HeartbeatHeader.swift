@@ -1,5 +1,5 @@
-// What the header of a datagram says before its MAC has been verified. Anybody may have written that, so it can speak
-// against the datagram and never for it: most of what is worthless is refused by a few comparisons, and costs no MAC.
+// The header of a datagram before its MAC has been verified. Anybody may have written it, so it can justify dropping
+// the datagram but never accepting it. A few comparisons thus reject most junk without the cost of computing a MAC.
 
 import Base
 
@@ -10,7 +10,7 @@ package struct HeartbeatHeader: Hashable, Sendable {
   package let path: UInt8
   package let bootID: UInt64
   package let sequence: UInt64
-  /// Whether it may count although the rest speaks against it: a last report, or an answer to a challenge.
+  /// Whether the datagram is a death notice or answers a challenge, and so must be verified even if it looks stale.
   package let isSpecial: Bool
 
   package init(
@@ -34,7 +34,7 @@ package struct HeartbeatHeader: Hashable, Sendable {
 }
 
 extension Heartbeat {
-  /// The same of a heartbeat that has been read.
+  /// The header fields of this already parsed heartbeat.
   package var header: HeartbeatHeader {
     HeartbeatHeader(
       cluster: cluster,

@@ -1,5 +1,5 @@
-// How much one heartbeat can say. Records vary in size, so this is a question of bytes. The target Wire writes them,
-// and its tests compare the sizes.
+// The encoded sizes of a heartbeat and its records, which decide how many records fit into a datagram. The Wire target
+// encodes them, and its tests check these sizes.
 
 import Base
 
@@ -15,17 +15,17 @@ extension Heartbeat {
   /// The bytes of the block that names the arbiter.
   private static let arbiterSize: Int = 3 + 16
 
-  /// The bytes that the blocks on the arbiter and on the sender's host take from its records.
+  /// The bytes that the arbiter and host blocks take, which are not available for group records.
   package var reservedSize: Int { (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0) }
 
-  /// The bytes of its datagram.
+  /// The size of the encoded datagram in bytes.
   package var encodedSize: Int {
     groups.reduce(Self.emptySize + reservedSize) { $0 + $1.encodedSize }
       + outages.reduce(0) { $0 + $1.encodedSize }
   }
 
-  /// Cuts records into parts of which each fits into one heartbeat of that many bytes; one part at least, even of
-  /// nothing. A record that is too long by itself goes alone.
+  /// Splits records into parts that each fit into a heartbeat of `limit` bytes. There is always at least one part,
+  /// which may be empty. A record that exceeds the limit by itself gets its own part.
   package static func parts(of records: [GroupRecord], upTo limit: Int = longest) -> [ArraySlice<GroupRecord>] {
     var parts: [ArraySlice<GroupRecord>] = []
     var start = 0
@@ -44,7 +44,7 @@ extension Heartbeat {
 }
 
 extension GroupRecord {
-  /// The bytes of a record that says nothing but what all say.
+  /// The size in bytes of a record without any optional block.
   package static let leastSize = blockSize + 17
 
   /// The bytes that the record takes in a heartbeat.
@@ -87,10 +87,10 @@ extension GroupRecord {
     return size
   }
 
-  /// A block's type and length.
+  /// The bytes that each block takes for its type and length.
   private static let blockSize = 3
 
-  /// Two verdicts take a byte; those at the end that are not known take none.
+  /// Returns the encoded size of the verdicts: two per byte, without the unknown ones at the end.
   private static func size(ofVerdicts verdicts: UInt64) -> Int { (71 - verdicts.leadingZeroBitCount) / 8 }
 }
 
@@ -104,6 +104,6 @@ extension HostRecord {
 }
 
 extension AddressSpans {
-  /// Each span is a family and two addresses of it.
+  /// The encoded size in bytes. Each range takes one byte for the family, plus its first and last address.
   fileprivate var encodedSize: Int { spans.reduce(0) { $0 + 1 + $1.lowerBound.width / 4 } }
 }

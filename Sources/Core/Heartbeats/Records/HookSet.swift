@@ -5,13 +5,13 @@ import Settings
 /// The worst result of the test of a group's programs on one node. The raw value is its bit in a `HookSet`.
 package enum ProgramVerdict: UInt16, Hashable, Codable, Sendable {
   case sound = 0
-  /// A program is kept in the sandbox, or one that no takeover needs cannot run.
+  /// A program is confined to the agent's sandbox, or a program that no takeover needs cannot run.
   case impaired = 512
   /// `before-promote`, `master` or the provider cannot run.
   case cannotTakeOver = 1024
 }
 
-/// Some hooks of a group, a bit each.
+/// A bit mask of a group's failing hooks, with further bits for its provider, its programs and stale probes.
 package struct HookSet: Hashable, Codable, Sendable {
   package let bits: UInt16
 
@@ -19,15 +19,15 @@ package struct HookSet: Hashable, Codable, Sendable {
 
   package init(_ hooks: some Sequence<Hook>) { bits = hooks.reduce(0) { $0 | Self.bit(of: $1) } }
 
-  /// The hooks that this version knows.
+  /// The hooks in the set. Bits that this release does not know are ignored.
   package var hooks: [Hook] { Hook.allCases.filter { bits & Self.bit(of: $0) != 0 } }
   package var isEmpty: Bool { bits == 0 }
-  /// The group's provider has a bit beside the hooks.
+  /// Whether the group's provider is failing.
   package var hasProvider: Bool { bits & Self.provider != 0 }
 
   package func with(provider: Bool) -> HookSet { HookSet(bits: bits & ~Self.provider | (provider ? Self.provider : 0)) }
 
-  /// The test of the group's programs has two more.
+  /// The result of testing whether the group's programs can run, which is stored in two bits.
   package var programs: ProgramVerdict {
     bits & Self.cannotTakeOver != 0 ? .cannotTakeOver : bits & Self.impaired != 0 ? .impaired : .sound
   }

@@ -2,19 +2,19 @@
 
 import Base
 
-/// What a node says of its keys, its file, its maintenance and its voters.
+/// A node's report on its keys, its configuration file, its maintenance and its contact with the voters.
 package struct HostRecord: Hashable, Codable, Sendable {
-  /// Its first `mostKeys` keys, in the order of its key file.
+  /// The tags of the node's first `mostKeys` keys, in the order of its key file.
   package var keys: [KeyTag]
-  /// Whether it has refused its configuration file. Why is not said: heartbeats are not encrypted.
+  /// Whether the node has rejected its configuration file. The reason is not sent, since heartbeats are not encrypted.
   package var hasRefusedFile: Bool
-  /// When its maintenance ends by itself, by its clock.
+  /// When the node's maintenance ends automatically, by that node's clock.
   package var maintenanceEnd: Instant?
-  /// The longest time by which its agent has been late; nil before release 0.3.0.
+  /// The longest time by which the node's agent has run late; nil before release 0.3.0.
   package var worstLateness: Duration?
-  /// The nodes with which it has no two-way contact; empty without a quorum.
+  /// The voters with which the node has no two-way contact; empty without a quorum.
   package var unreachedVoters: [WireID] = []
-  /// Whether etcd is configured and does not renew its lease.
+  /// Whether the node has etcd configured as arbiter, but its etcd lease is not being renewed.
   package var lacksArbiter: Bool = false
 
   package static let mostKeys: Int = 16

@@ -4,8 +4,8 @@
 package struct KeepingRecord: Hashable, Codable, Sendable {
   /// The last term in which the node was master; 0 if it never was.
   package var lastTerm: UInt64
-  /// Whether it has been unhealthy together with a master that it heard, or has been that master. Such a failure is
-  /// shared, and no sign that the node is cut off.
+  /// Whether the node has been unhealthy together with a master that it heard, or has been that master. Its failure is
+  /// then shared and no sign that it is cut off, so it may take over.
   package var isEntitled: Bool
 
   package init(lastTerm: UInt64 = 0, isEntitled: Bool = false) {

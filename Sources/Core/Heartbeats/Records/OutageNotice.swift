@@ -5,25 +5,27 @@ import Base
 
 /// An outage, as one node tells it to another.
 package struct OutageNotice: Hashable, Codable, Sendable {
-  /// Tells it from all others: each is sent several times.
+  /// Identifies the outage, so that repeated notices of it can be recognised.
   package let id: UInt64
   package let groups: [WireID]
-  /// How long before the heartbeat it began, and how long it lasted, in microseconds; no length while it goes on.
+  /// How long before the heartbeat the outage began, in microseconds. `length` has the same unit, and is nil while the
+  /// outage goes on.
   package let age: Int64
   package let length: Int64?
-  /// Where it came from, by the number in Docs/Reference/WireFormat.md.
+  /// The code for the outage's origin, as listed in Docs/Reference/WireFormat.md.
   package let origin: UInt8
   package let isPlanned: Bool
-  /// Printable ASCII.
+  /// The cause as printable ASCII, of at most `longestCause` bytes.
   package let cause: String
 
-  /// With these the longest fits on every path, beside all that a heartbeat says of its host.
+  /// The most groups in one notice. With this limit and `longestCause`, any notice fits into a heartbeat on every path,
+  /// together with the host record.
   package static let mostGroups: Int = 32
   package static let longestCause: Int = 100
-  /// Up to 35 years.
+  /// The valid range of `age` and `length` in microseconds, which is about 35 years.
   package static let spans: Range<Int64> = 0..<1 << 50
 
-  /// Keeps as much of the groups and the cause as may be sent.
+  /// Creates a notice, truncating `groups` and `cause` to what a heartbeat may carry.
   package init(
     id: UInt64,
     groups: [WireID],
@@ -38,12 +40,12 @@ package struct OutageNotice: Hashable, Codable, Sendable {
     self.cause = Self.sendable(cause)
   }
 
-  /// A cause as it arrives at the other nodes.
+  /// Returns the cause truncated to `length` bytes, with `?` for every byte that is not printable ASCII.
   package static func sendable(_ cause: String, upTo length: Int = longestCause) -> String {
     let bytes: [UInt8] = cause.utf8.prefix(length).map { (0x20..<0x7f).contains($0) ? $0 : UInt8(ascii: "?") }
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  /// The bytes that it takes in a heartbeat.
+  /// The bytes that the notice takes in a heartbeat.
   package var encodedSize: Int { 3 + 28 + 4 * groups.count + cause.utf8.count }
 }

@@ -17,38 +17,38 @@ package struct RoleRecord: Hashable, Codable, Sendable {
 
   /// How a promotion is known to be the later one.
   package enum Proof: Hashable, Sendable {
-    /// An operator has said so.
+    /// An operator has declared this server the true primary with `baton handover --force`.
     case forced
     case timeline
     case replicationID
-    /// The node saw its server as a replica after it had heard of the other's tenure.
+    /// The node saw its own server still as a replica after it had heard that the other server was primary.
     case observation
   }
 
   package var role: Role
-  /// Names the server's time as primary. It lasts through failures and restarts, until the server is a replica or is
-  /// promoted again.
+  /// An ID for the server's current period as primary. The period lasts through failures and restarts, until the server
+  /// is a replica or is promoted again.
   package var tenure: UInt32?
   package var history: RoleEvidence.History?
   /// Whether a replica is connected to its source.
   package var isReplicating = false
-  /// The receiver's tenure that preceded this one.
+  /// The ID of the receiver's period as primary that is known to have begun before the sender's.
   package var supersedes: UInt32?
-  /// Whether an operator began this tenure.
+  /// Whether an operator began this period as primary with `baton handover --force`.
   package var isForced = false
-  /// Whether the sender has been master in this tenure.
+  /// Whether the sender has held the VIPs during its server's current period as primary.
   package var hasServed = false
   /// The node whose server is known to have been promoted later.
   package var supersededBy: WireID?
-  /// The node whose server an operator, who waits at the sender, declares the true primary.
+  /// The node that a pending `baton handover --force` on the sender declares to have the true primary.
   package var forces: WireID?
 
   package init(role: Role) { self.role = role }
 
-  /// The bytes of its block's value.
+  /// The encoded size of the record in bytes, without the block's type and length.
   package static let size = 35
 
-  /// Why this server was promoted after the receiver's; nil if it was not, or if nothing shows it.
+  /// Returns the evidence that this server was promoted after `other`; nil if it was not, or if nothing shows it.
   package func proof(over other: RoleRecord) -> Proof? {
     guard tenure != nil, other.tenure != nil else { return nil }
     if isForced, supersedes == other.tenure { return .forced }

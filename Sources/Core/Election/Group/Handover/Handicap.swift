@@ -7,7 +7,7 @@ package enum Handicap: Hashable, Sendable {
   case provider
   case programs
 
-  /// Nil if the node is no worse off than the master.
+  /// Returns the handicap of a node with these failures; nil if the node is no worse off than the master.
   package init?(_ failures: HookSet, master: HookSet) {
     if failures.programs == .cannotTakeOver, master.programs != .cannotTakeOver {
       self = .programs

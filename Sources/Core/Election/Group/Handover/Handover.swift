@@ -8,9 +8,9 @@
 //     release    ────────────►  adds them, announces them
 //                ◄────────────  master, with the next term
 //
-// Each side repeats its phase every few milliseconds until the other's next one is seen, and gives up after half a
+// Each side repeats its phase every few milliseconds until it sees the other's next phase, and gives up after half a
 // second. Giving up always ends with an ordinary election between nodes that know of each other. For the last part of
-// that time a release is withdrawn: it names no successor any more, and an acceptance already sent can still be heard.
+// that time a release is withdrawn: it no longer names a successor, but an acceptance already sent can still arrive.
 
 import Base
 import Heartbeats
@@ -19,23 +19,24 @@ import Settings
 /// The handover that a node takes part in: what it sends, to whom, and for how long.
 package struct Handover: Hashable, Codable, Sendable {
   package let phase: HandoverPhase
-  /// The addressee; the wanted successor for a demand.
+  /// The index of the node to which this phase is sent. For a demand, it is the wanted successor instead.
   package internal(set) var peer: Int
   package let cause: HandoverCause
-  /// Since when this phase is sent.
+  /// When this node began to send this phase.
   let since: Instant
-  /// When it is sent again; a request rides on heartbeats instead.
+  /// When the phase is next repeated. A request is not repeated by this timer, but goes with the regular heartbeats.
   private(set) var repeatAt: Instant
-  /// When it has failed.
+  /// When the phase times out and the handover has failed.
   package internal(set) var deadline: Instant
-  /// The hook that an offer waits for before it is carried out.
+  /// The `before-release` hook that the master waits for before it releases the group.
   package internal(set) var hook: AwaitedHook?
-  /// A release that may not be accepted any more.
+  /// Whether the release has been withdrawn, so that the successor may no longer accept it.
   package internal(set) var isWithdrawn = false
-  /// Until when it is sent again and again. While hooks are waited for after that, heartbeats will do.
+  /// Until when the phase is repeated every few milliseconds. Later, while hooks run, once per heartbeat interval is
+  /// enough.
   private let fastUntil: Instant
 
-  /// - Parameter patience: How long the other side may have to wait for hooks.
+  /// - Parameter timeout: The extra time that the phase gets, because the other side may have to wait for hooks.
   init(
     _ phase: HandoverPhase,
     with peer: Int,
@@ -60,6 +61,6 @@ package struct Handover: Hashable, Codable, Sendable {
   /// Lets an offer wait for the `before-release` hook.
   mutating func await(_ hook: AwaitedHook) { (self.hook, deadline) = (hook, hook.until + Timing.phaseDeadline) }
 
-  /// How long before a release has failed it may not be accepted any more.
+  /// How long before its deadline an unanswered release is withdrawn, so that it can no longer be accepted.
   static let withdrawal: Duration = .milliseconds(200)
 }

@@ -12,7 +12,7 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
 
   /// The newest master that this node has seen or been.
   private var last: Tenure?
-  /// The move that waits, once it has for long enough to be told.
+  /// The move that waits for the operator, set once it has waited long enough to be reported.
   private(set) var pending: PendingMove?
   private var pendingSince: Instant?
 
@@ -21,7 +21,7 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
   mutating func noteMaster(isHere: Bool, _ terms: Terms, _ peers: PeerTable, _ context: Context) {
     if isHere { return last = Tenure(node: context.ids[context.here], term: terms.current) }
     guard let master = peers.newest(of: peers.masters(context)), let term = peers[master].record?.term else { return }
-    // A witness may hold an earlier master for alive for longer than a later one.
+    // A witness may still consider an earlier master alive after a later one has died, so the term never goes back.
     if term >= last?.term ?? 0 { last = Tenure(node: context.ids[master], term: term) }
   }
 
@@ -34,8 +34,8 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
     last.map { $0.node == node && $0.term >= term } ?? false
   }
 
-  /// Whether no other node has held the group since this node, so that taking it is no move. After a restart that takes
-  /// a peer's word: the state file cannot tell what has happened meanwhile.
+  /// Whether this node was the last master, so that a `handover-only` node may take the group without the operator.
+  /// After a restart a peer must confirm that, since the state file cannot tell what has happened meanwhile.
   func mayResume(_ terms: Terms, _ peers: PeerTable, _ context: Context) -> Bool {
     guard peers.incumbent(context) == nil else { return false }
     return wasLastMaster(context.here, terms, context)
@@ -44,8 +44,8 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
       }
   }
 
-  /// Whether the operator asks, here or on a peer, that this node take the group, or a successor returns it after a
-  /// hiccup.
+  /// Whether the operator has asked, on any node, that this node take the group, or a successor is handing it back
+  /// after a hiccup.
   static func isAsked(_ handovers: Handovers, _ terms: Terms, _ peers: PeerTable, _ context: Context) -> Bool {
     if handovers.request?.target == context.here || handovers.current?.phase == .ready { return true }
     return peers.indices.contains { node in

@@ -7,16 +7,18 @@ import Heartbeats
 import Settings
 
 struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
-  /// The list in force, with this node's file as it was when that list was last confirmed. Nil in a group without lists.
+  /// The list in force, with the list that this node's configuration had when it was last confirmed. Nil in a group
+  /// without `handover-only`.
   private var memory: HandoverOnlyRecord?
-  /// The group under whose name the state file has the memory.
+  /// The group ID under which `memory` was last written to the state file.
   private var keptFor: WireID?
 
   var isActive: Bool { memory != nil }
-  /// The term of the latest master that any node has told of.
+  /// The term of the master whose `handover-only` list is in force; 0 if there is no list.
   var term: UInt64 { memory?.list.term ?? 0 }
 
-  /// A list from beyond the stored term is damaged, and no master could replace it.
+  /// Restores the list from the state file. A list whose term exceeds the stored term is ignored: it is damaged, and no
+  /// master could replace it.
   mutating func remember(_ former: HandoverOnlyRecord, _ terms: Terms) {
     if former.list.term <= terms.current { memory = former }
   }
@@ -25,7 +27,8 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
   func lists(_ node: Int, _ settings: GroupSettings, _ context: Context) -> Bool {
     let isInFile: Bool = settings.handoverOnly.contains(context.names[node])
     guard let memory, memory.list.isKnown else { return isInFile }
-    // A file that has listed this node since it last heard a master may tell of a move that it has missed.
+    // If this node's own file has added it to the list since it last heard a master, it may have missed a move, so the
+    // file counts.
     if node == context.here, isInFile, !memory.file.contains(context.ids[node]) { return true }
     return memory.list.nodes.contains(context.ids[node])
   }
@@ -58,7 +61,8 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
   /// This node's part in the group, which decides whose list counts.
   enum Standing {
     case master(term: UInt64)
-    /// It is not master. Its own edit can count only if it has finished listening and nothing suggests a master.
+    /// This node is not master. An edit of its own list can take effect only if `isVacant`: the node has left `init`,
+    /// and nothing suggests that there is a master.
     case follower(isVacant: Bool)
   }
 
@@ -73,7 +77,8 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
     let isEdited: Bool = own.file != file
     let isUnanimous: Bool = files.count { $0 == file } == peers.count - 1
     if case .master(let term) = standing {
-      // A master that its own file would have kept out has missed the move, and must not reopen the old site.
+      // A master that is listed in its own file but not in the list in force has an outdated file. It keeps the list in
+      // force, or the old site could take over again.
       let here: WireID = context.ids[context.here]
       let isOutdated: Bool = file.contains(here) && !own.list.nodes.isEmpty && !own.list.nodes.contains(here)
       let nodes: [WireID] = isOutdated && !isEdited && !isUnanimous ? own.list.nodes : file
@@ -85,7 +90,8 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
     }
     if let list = ofMasters.max(), list.term >= latest.term { return HandoverOnlyRecord(list: list, file: file) }
     if latest != own.list { return HandoverOnlyRecord(list: latest, file: file) }
-    // Without a master, agreement among the live nodes counts only after an edit: the old site agrees with itself too.
+    // Without a master, the agreement of the live nodes counts only after an edit, since the nodes of an outdated
+    // site also agree with each other.
     guard latest.isKnown, isUnanimous || isEdited && files.allSatisfy({ $0 == file }),
       case .follower(isVacant: true) = standing
     else { return own }
@@ -104,7 +110,8 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
     (memory, keptFor) = (HandoverOnlyRecord(list: list, file: Self.file(settings)), nil)
   }
 
-  /// A list's term is trusted only as far as the report's, which has been checked.
+  /// Returns the report's `handover-only` list, unless its term exceeds the report's own term, which has been
+  /// validated.
   private static func list(in report: GroupRecord) -> HandoverOnlyList? {
     report.handoverOnly.flatMap { $0.list.term <= report.term ? $0.list : nil }
   }
@@ -122,7 +129,7 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
 /// The `handover-only` list in force, and the live nodes that disagree with it.
 package struct HandoverOnlyStatus: Hashable, Sendable {
   package let nodes: [String]
-  /// The nodes that follow the list although their files have another.
+  /// The nodes that follow the list in force although their own configuration has a different one.
   package let differing: [String]
   /// The listed nodes of an earlier release that consider themselves eligible.
   package let unaware: [String]

@@ -1,17 +1,17 @@
-// The handover that a group takes part in, what still matters of earlier ones, and the operator who waits for one.
+// A group's current handover, what still matters of earlier ones, and the operator's pending request.
 //
-// It stands beside the kind of election: a VRRP group, too, refuses the offers of a peer whose file names another
-// protocol.
+// This is separate from `ElectionProtocol`, since a VRRP group must also refuse the offers of a peer whose
+// configuration names another protocol.
 
 import Base
 
-/// A handover that an operator asked for here and that has not been answered.
+/// A `baton handover` command that was given on this node and has not been answered yet.
 struct OperatorRequest: Hashable, Codable, Sendable {
-  /// The number that the answer names.
+  /// The ID that matches the answer to the waiting command.
   let id: UInt64
-  /// The wanted master, by its position.
+  /// The index of the node that is to become master.
   fileprivate(set) var target: Int
-  /// When the operator is told that it did not work.
+  /// When the request times out, and the operator is told that the handover failed.
   let deadline: Instant
   /// Whether the target's database is declared the true primary.
   var isForced = false
@@ -22,7 +22,7 @@ struct Handovers: Hashable, Codable, Sendable {
   struct UnacceptedRelease: Hashable, Codable, Sendable {
     let successor: String
     let term: UInt64
-    /// When that turned out.
+    /// When this node concluded that the release was not accepted.
     let at: Instant
   }
 
@@ -30,30 +30,31 @@ struct Handovers: Hashable, Codable, Sendable {
   var moves = HandoverOnlyMoves()
   var policy = HandoverOnlyPolicy()
   private(set) var request: OperatorRequest?
-  /// The last live master that was seen, or the successor.
+  /// The index of the last live master that was seen, or of the successor to which the group was released.
   var lastMaster: Int?
   private(set) var unaccepted: UnacceptedRelease?
   var lasting: LastingHandover?
-  /// Whether the operator moved the group from here to a VRRP router or an earlier release, which cannot carry that.
+  /// Whether this node's preemption is suspended, because the operator moved the group from it to a VRRP router or an
+  /// earlier release, which cannot report a manual handover itself.
   var isPreemptionHeld: Bool = false
 
-  /// How long an operator waits for a handover, apart from hooks that it waits for.
+  /// The timeout of `baton handover`, not counting the time for hooks.
   static let requestTimeout: Duration = .seconds(2)
 
-  /// Goes to a phase, and has it sent at once and again.
+  /// Enters a handover phase, which is sent to the peers at once and then repeated.
   mutating func begin(_ new: Handover, _ pass: inout Pass) {
     current = new
     if new.phase != .request { pass.wait(for: .phaseRepeat, until: min(new.repeatAt, new.deadline)) }
     pass.tellPeers()
   }
 
-  /// Ends what this node sends of a handover, and tells the peers.
+  /// Ends this node's part in the current handover, and tells the peers.
   mutating func end(_ pass: inout Pass) {
     current = nil
     pass.tellPeers()
   }
 
-  /// Has the phase sent again when that is due.
+  /// Sends the current handover phase again if its repetition is due.
   mutating func repeatPhase(_ pass: inout Pass) {
     guard var handover = current, pass.wait(for: .phaseRepeat, until: handover.repeatAt) == .over else { return }
     handover.noteSent(pass.context)
@@ -79,10 +80,10 @@ struct Handovers: Hashable, Codable, Sendable {
     if request.isForced { pass.tellPeers() }
   }
 
-  /// Forgets the request, which the group answers of which this one is a copy.
+  /// Drops the operator's request unanswered. A group that a reload has copied calls this, since the original answers.
   mutating func disownRequest() { request = nil }
 
-  /// Follows a reload that gives the nodes other positions.
+  /// Updates the stored node indices after a reload, and refuses the operator's request if its target was removed.
   mutating func movePeers(to position: (Int) -> Int?, _ pass: inout Pass) {
     if let peer = current.flatMap({ position($0.peer) }) { current?.peer = peer }
     if let target = request.flatMap({ position($0.target) }) {

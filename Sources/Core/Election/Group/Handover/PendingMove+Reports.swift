@@ -1,4 +1,4 @@
-// Finds the move that waits for the operator in the reports of all nodes.
+// Works out from all nodes' reports whether a move to a `handover-only` node is waiting for the operator.
 
 import Base
 import Heartbeats
@@ -6,8 +6,8 @@ import Settings
 
 extension PendingMove {
   /// - Parameters:
-  ///   - records: What each live node says, this one included.
-  ///   - isVacant: Whether there is no master out of hearing either.
+  ///   - records: The report of each live node, including this one.
+  ///   - isVacant: Whether nothing suggests a master that this node cannot hear.
   init?(_ records: [GroupRecord?], isVacant: Bool, _ settings: GroupSettings, _ context: Context) {
     let nodes: [(name: String, record: GroupRecord, rank: Rank)] = records.enumerated().compactMap { node, record in
       record.map { (context.names[node], $0, Rank($0, address: context.addresses[node])) }

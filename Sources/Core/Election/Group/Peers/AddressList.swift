@@ -5,23 +5,23 @@ import Heartbeats
 struct AddressList {
   private let spans: AddressSpans
   private let isExact: Bool
-  /// Of a list that has too many spans for a heartbeat; 0.1.0 sends none.
+  /// A hash of the exact addresses, for a list with too many ranges for a heartbeat. Release 0.1.0 sends none.
   let digest: UInt64?
 
-  /// This node's own.
+  /// Creates the exact list of this node's own VIPs.
   init(_ addresses: [VirtualAddress]) {
     spans = AddressSpans(of: addresses.map(\.address), most: .max)
     isExact = true
     digest = spans.mayBeWidened ? fnv1a(spans.spans.flatMap { $0.lowerBound.bytes + $0.upperBound.bytes }) : nil
   }
 
-  /// A peer's; nil when it names none, as with the same configuration.
+  /// Creates the list from a peer's record. Nil if the record has no VIPs, as when both configurations are the same.
   init?(_ record: GroupRecord?) {
     guard let record, !record.addresses.isEmpty, !record.hasStandIns else { return nil }
     (spans, isExact, digest) = (record.addresses, !record.addresses.mayBeWidened, record.addressDigest)
   }
 
-  /// What another node lacks of these; nil when it lacks nothing, as far as can be known.
+  /// Returns the VIPs of this list that `other` lacks; nil if it lacks none, as far as can be known.
   func missing(in other: AddressList) -> MissingAddresses? {
     let named: AddressSpans = certain.subtracting(other.spans)
     guard named.isEmpty else { return MissingAddresses(named: named) }
@@ -32,7 +32,7 @@ struct AddressList {
 
   private var isComparable: Bool { isExact || digest != nil }
 
-  /// The addresses that are there for certain: of a widened span, both ends.
+  /// The addresses that are certainly in the list. Where ranges were merged to fit a heartbeat, only their ends are.
   private var certain: AddressSpans {
     isExact ? spans : AddressSpans(of: spans.spans.flatMap { [$0.lowerBound, $0.upperBound] }, most: .max)
   }

@@ -5,66 +5,71 @@ import Heartbeats
 
 /// A peer's last report on a group. It is forgotten when the peer falls silent, since it may be stale.
 package struct PeerRecord: Hashable, Codable, Sendable {
-  /// What the node said last; nil when it has said nothing in its present incarnation.
+  /// The peer's latest report; nil if it has sent none since it restarted or fell silent.
   package var record: GroupRecord?
-  /// When it said that, as if the fastest heartbeat were on its way for no time; nil as above.
+  /// When the peer sent `record`, by this node's clock, assuming that the fastest heartbeat had no delay. Nil without a
+  /// record.
   private(set) var said: Instant?
-  /// When this node sent the last heartbeat that the peer had received by then.
+  /// When this node sent the last heartbeat that the peer had received before it sent `record`.
   private(set) var answered: Instant?
-  /// Since when it has served as master, by this node's clock, as far as it has ever said so.
+  /// When the peer became master, converted to this node's clock; nil if it has never reported that.
   private(set) var masterSince: Instant?
-  /// When it began to say that it goes first; nil while it does not.
+  /// When the peer began to ask to resume as master ahead of higher-ranked nodes; nil while it does not ask.
   private(set) var resumesSince: Instant?
-  /// The fingerprint of the configuration under which it last spoke of the group in its present incarnation.
+  /// The fingerprint of the peer's configuration when it last reported on the group; nil after a restart of its agent.
   private var spokenUnder: UInt64?
-  /// Whether its agent restarted since it was last seen to be master.
+  /// Whether the peer's agent has restarted since the peer was last seen to be master.
   private(set) var hasRestarted = false
-  /// Whether a term of its present incarnation was refused.
+  /// Whether an implausibly high term from the peer has been rejected since its agent started.
   private var hasRefusedTerm = false
-  /// Until when it is not asked again after a refusal.
+  /// Until when the peer is not offered the group again, after it has refused a handover.
   var refusedUntil: Instant?
-  /// When a new configuration brought the node; nil for one that was in it from the start.
+  /// When a reload added the peer to the cluster; nil if it was in the configuration at startup.
   let joinedAt: Instant?
-  /// When this node took back a vote that the other one still wanted; nil once that has reported since.
+  /// When this node took back a vote that the peer still wanted; nil once the peer has answered a later heartbeat.
   var revokedAt: Instant?
-  /// When `master` or `before-promote` last ended there, by its own clock, as far as it has ever said so.
+  /// When the peer's `master` or `before-promote` hook last ended, by the peer's clock; nil if it never reported that.
   var hookEndedAt: Instant?
-  /// Whether it fell silent while this node was master, and has not spoken since: it may be running `before-promote`.
+  /// Whether the peer fell silent while this node was master and has not reported since, so that it may be running
+  /// `before-promote`.
   var mayPromoteUnheard = false
-  /// Whether the node reports being eligible, and `record` says instead that it awaits the operator.
+  /// Whether the peer reports being eligible although the `handover-only` list in force names it. `record` is then
+  /// altered to say that the peer awaits the operator.
   private(set) var isOverruled: Bool = false
 
   init(joinedAt: Instant? = nil) { self.joinedAt = joinedAt }
 
-  /// The record as the node has sent it.
+  /// The record as the peer sent it, without the changes that `setOverruled` makes.
   private var reported: GroupRecord? {
     guard isOverruled, var sent = record else { return record }
     (sent.isEligible, sent.awaitsOperator) = (true, false)
     return sent
   }
 
-  /// Whether the node is known to know the group, and so reports on it if asked.
+  /// Whether the peer is known to have the group in its configuration, and so reports on it if asked.
   func knowsGroup(_ status: PeerStatus) -> Bool {
     record != nil || status.fingerprint != nil && status.fingerprint == spokenUnder
   }
 
-  /// Whether it has said last that it is master, or has said nothing since it was held for dead.
+  /// Whether the peer may be master: its last report says so, or its report was forgotten when it was declared dead.
   var mayBeMaster: Bool { record.map { $0.state == .master } ?? (spokenUnder != nil) }
 
-  /// Whether it may take this node's answers for a vote: as a master, or as one that has become that unheard.
+  /// Whether the peer may count this node's heartbeats as a vote, because it is master or may have become master
+  /// unheard.
   var mayCountOnVote: Bool { mayBeMaster || revokedAt != nil }
 
-  /// Whether it has spoken of the group since then.
+  /// Whether the peer has sent a report on the group at or after `start`.
   func hasSpoken(since start: Instant) -> Bool { said.map { $0 >= start } ?? false }
 
-  /// Whether it has spoken of the group after it had heard a claim that was made here then. That it has heard anything
-  /// since is not enough: not every heartbeat speaks of the group.
+  /// Whether the peer has reported on the group after it heard the claim that this node made at the given time. That
+  /// the peer has received some later heartbeat is not enough, since not every heartbeat mentions the group.
   func hasAnswered(claimOf claim: Instant, _ status: PeerStatus) -> Bool {
     guard status.isTwoWay else { return hasSpoken(since: claim) }
     return record?.hearsClaim == true && answered.map { $0 >= claim } ?? false
   }
 
-  /// Notes that the node has spoken. Whether that tells anything new.
+  /// Records the times of a report from the peer. Returns whether the report differs from the last, or acknowledges a
+  /// revoked vote.
   mutating func note(_ new: GroupRecord, said: Instant, answering: Instant, under fingerprint: UInt64?) -> Bool {
     (self.said, answered, spokenUnder) = (said, answering, fingerprint)
     guard let revoked = revokedAt, answering >= revoked else { return reported != new }
@@ -72,7 +77,7 @@ package struct PeerRecord: Hashable, Codable, Sendable {
     return true
   }
 
-  /// What the node has said counts no longer.
+  /// Discards the peer's last report and everything derived from it.
   mutating func forget() {
     (record, said, answered, refusedUntil, revokedAt, isOverruled) = (nil, nil, nil, nil, nil, false)
   }
@@ -84,31 +89,31 @@ package struct PeerRecord: Hashable, Codable, Sendable {
     record?.awaitsOperator = new
   }
 
-  /// Stores a report that is news.
+  /// Stores a new or changed report from the peer.
   ///
-  /// - Parameter masterSince: What the report says of that, by this node's clock.
+  /// - Parameter masterSince: The report's `masterSince`, converted to this node's clock.
   mutating func store(_ new: GroupRecord, masterSince: Instant?) {
     mayPromoteUnheard = false
     setOverruled(false)
-    // Converted once, so that it stays the same whatever the heartbeats' delays are.
+    // The converted time is stored only when the reported one changes, so that heartbeat delays do not make it drift.
     if new.masterSince != record?.masterSince { self.masterSince = masterSince ?? self.masterSince }
-    // The cause of its refusal is gone.
+    // A peer that has just become eligible no longer has its reason to refuse a handover.
     if new.isEligible, record?.isEligible == false { refusedUntil = nil }
     resumesSince = new.resumes == nil ? nil : record?.resumes == nil ? said : resumesSince
     record = new
     if new.state == .master { hasRestarted = false }
   }
 
-  /// Replaces a term that is out of reach with the node's last one. The rest of the report counts.
+  /// Replaces an implausibly high term in `new` with the peer's previous term. The rest of the report still counts.
   ///
-  /// - Returns: Whether this is the first time in the node's present incarnation.
+  /// - Returns: Whether this is the first such term since the peer's agent started.
   mutating func refuseTerm(of new: inout GroupRecord) -> Bool {
     defer { hasRefusedTerm = true }
     new.term = record?.term ?? 0
     return !hasRefusedTerm
   }
 
-  /// Forgets what the node said in an earlier incarnation.
+  /// Forgets what the peer reported before its agent restarted.
   mutating func restart() {
     forget()
     (spokenUnder, hasRestarted, hasRefusedTerm, mayPromoteUnheard) = (nil, true, false, false)

@@ -20,9 +20,9 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     _modify { yield &peers[node] }
   }
 
-  /// Follows a reload.
+  /// Reorders the records after a reload has changed the list of nodes.
   ///
-  /// - Parameter formerPositions: Where each node stood before; nil for a new one.
+  /// - Parameter formerPositions: Each node's index before the reload; nil for a new node.
   mutating func rearrange(_ formerPositions: [Int?], at now: Instant) {
     peers = formerPositions.map { $0.map { peers[$0] } ?? PeerRecord(joinedAt: now) }
   }
@@ -49,7 +49,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     indices.filter { settings.priorities[$0] != nil && context.peers[$0].isAlive }
   }
 
-  /// The members that are not heard.
+  /// Returns the other nodes with a priority in the group that are not alive.
   func silentMembers(of settings: GroupSettings, _ context: Context) -> [Int] {
     members(of: settings, context).filter { !context.peers[$0].isAlive }
   }
@@ -74,7 +74,8 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     }
   }
 
-  /// The best rank of the backups that ask for permits and hear this node; nil when none does.
+  /// Returns the highest rank among the backups that are about to take the group and hear this node; nil if there is
+  /// none.
   func bestClaimant(_ context: Context) -> Rank? {
     indices.compactMap { node -> Rank? in
       guard context.peers[node].isTwoWay, let record = peers[node].record, record.isClaiming, record.state == .backup
@@ -85,7 +86,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   /// Whether a live node holds the group or could, and can run the programs that a takeover needs.
   ///
-  /// - Parameter andProbes: Whether its `exec` probes must run, too.
+  /// - Parameter andProbes: Whether the node must also be able to run its `exec` probes.
   func hasNodeWithPrograms(andProbes: Bool = false, _ context: Context) -> Bool {
     indices.contains { node in
       guard let record = report(of: node, context), record.isEligible || record.state == .master else { return false }
@@ -95,18 +96,19 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   // MARK: Masters
 
-  /// The live nodes that report to be master.
+  /// Returns the live peers that report being master.
   func masters(_ context: Context) -> [Int] {
     indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master }
   }
 
-  /// Those of them whose gate is open.
+  /// Returns the live peers that report being master and whose gate is open.
   func servingMasters(_ context: Context) -> [Int] { masters(context).filter { peers[$0].record?.isFenced != true } }
 
-  /// The one of some nodes that reports the highest term.
+  /// Returns the node among `nodes` that reports the highest term.
   func newest(of nodes: [Int]) -> Int? { nodes.max { peers[$0].record?.term ?? 0 < peers[$1].record?.term ?? 0 } }
 
-  /// The live node that holds the group, or is handing it to a third one; nil when there is none.
+  /// Returns the live peer that is master, or is releasing the group to a node other than this one; nil if there is
+  /// none.
   func incumbent(_ context: Context) -> Int? {
     newest(
       of: indices.filter { node in
@@ -117,7 +119,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     )
   }
 
-  /// Whether a live node other than this one is master in a term or a later one.
+  /// Whether a live peer other than `other` is master in `term` or a later term.
   func hasMaster(besides other: Int, since term: UInt64 = 0, _ context: Context) -> Bool {
     for node in indices where node != other && context.peers[node].isAlive {
       if peers[node].record?.state == .master, peers[node].record?.term ?? 0 >= term { return true }
@@ -127,7 +129,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   /// Whether another node is master, or a live node hears one that has not been heard here yet.
   func knowsOtherMaster(of settings: GroupSettings, _ context: Context) -> Bool {
-    // A witness speaks seldom, so what it has heard may be long over.
+    // Only members count, not witnesses: a witness reports seldom, so the master that it has heard may be long gone.
     knowsOtherMaster(among: liveMembers(of: settings, context), context)
   }
 
@@ -145,7 +147,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     indices.contains { peers[$0].record?.lastingSince != nil && context.peers[$0].isAlive }
   }
 
-  /// The highest term that live nodes report which neither are master nor hear another one.
+  /// Returns the highest term reported by live peers that are not master and hear no other master.
   func highestOrphanedTerm(_ context: Context) -> UInt64 {
     indices.reduce(0) { highest, node in
       guard let record = report(of: node, context), record.state != .master, !record.hearsMaster else { return highest }
@@ -179,7 +181,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     }
   }
 
-  /// Whether a node's service is down, though that does not count yet.
+  /// Whether a probe fails on the node, but does not count yet because of a hook's grace period or `debounce`.
   func isRestarting(_ node: Int) -> Bool { peers[node].record?.isRestarting ?? false }
 
   /// The highest-ranked node that could take over; nil when there is none.
@@ -198,7 +200,8 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
       .max { $0.1 < $1.1 }?.0
   }
 
-  /// The VIPs that one node has in the group and another lacks; either may be this one. Nil when there are none.
+  /// Returns the VIPs that `holder` has in the group and `node` lacks, or nil if there are none. Either may be this
+  /// node.
   func missingAddresses(on node: Int, of holder: Int, _ settings: GroupSettings) -> MissingAddresses? {
     guard peers[node].record?.addresses.isEmpty == false || peers[holder].record?.addresses.isEmpty == false else {
       return nil
@@ -207,8 +210,9 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     return list(holder).missing(in: list(node))
   }
 
-  /// The live node that offers the group to this one, or has released it. A release that was accepted counts as well:
-  /// once this node is not master any more it refuses it, for the old master may never have heard that it was.
+  /// Returns the live peer that offers the group to this node, or has released it to this node. An already accepted
+  /// release counts too: if this node is no longer master it must refuse it, since the old master may have missed the
+  /// acceptance.
   func offerer(_ context: Context) -> Int? {
     indices.first { node in
       guard let record = report(of: node, context), record.handoverPeer == context.ids[context.here] else {
@@ -218,7 +222,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     }
   }
 
-  /// The report of a live node that has released the group to this one, which has neither accepted nor refused it.
+  /// Returns the peer's report if it releases the group to this node, which has neither accepted nor refused that yet.
   func openRelease(of node: Int, _ terms: Terms, _ context: Context) -> GroupRecord? {
     guard let record = report(of: node, context), record.handover == .release,
       record.handoverPeer == context.ids[context.here], terms.isOpen(record.term)
@@ -234,7 +238,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
       .sorted { peers[$0].record?.drain?.term ?? 0 > peers[$1].record?.drain?.term ?? 0 }
   }
 
-  /// Whether a live node drains that was master in a term or a later one; nil for any.
+  /// Whether a live peer that was master in `term` or later is draining. With a nil term, any draining peer counts.
   func hasDrainer(since term: UInt64?, _ context: Context) -> Bool {
     guard let newest = drainers(context).first.flatMap({ peers[$0].record?.drain }) else { return false }
     return term.map { newest.term >= $0 } ?? true
@@ -242,10 +246,10 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   // MARK: Missing reports
 
-  /// Whether a report is missing from a live node that knows the group. It may have become eligible, or even master,
-  /// and its report of that got lost: so it is asked, until it answers or is dead. A node that has not reported on the
-  /// group in its present incarnation, under the configuration that it has, may not know it, and is not waited for
-  /// here.
+  /// Whether `isAwaited` holds for a live peer that knows the group, which means that its report is still missing. The
+  /// peer may have become eligible, or even master, and that report may have been lost, so it is asked until it answers
+  /// or is dead. A peer that has not reported on the group since its last restart or configuration change may not know
+  /// the group, and is skipped.
   func lacksReport(
     _ context: Context,
     from isAwaited: (_ node: Int, _ peer: PeerRecord, _ status: PeerStatus) -> Bool
@@ -256,18 +260,18 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     }
   }
 
-  /// Whether a node has reported after it heard what was sent here then; or, as it may not hear this node any more, at
-  /// a later time, however long its heartbeats are on their way.
+  /// Whether the peer's report is newer than `instant`: either it acknowledges a heartbeat sent since then, or, as the
+  /// peer may no longer hear this node, it was sent later even allowing for a round trip.
   func hasReported(_ node: Int, since instant: Instant, _ context: Context) -> Bool {
     guard let said = peers[node].said, let answered = peers[node].answered else { return false }
     return answered >= instant || said - context.roundTrip >= instant
   }
 }
 
-/// A better node, as it is seen from here.
+/// A live peer that outranks this node, or might because it has not reported yet.
 struct Contender: Hashable, Codable, Sendable {
   let node: Int
-  /// Its rank and its state; nil as long as it has said nothing.
+  /// The peer's rank. This and `state` are nil until the peer has reported on the group.
   let rank: Rank?
   let state: GroupState?
 }

@@ -2,18 +2,18 @@ import Heartbeats
 
 /// How well routers can reach one group on one node.
 struct Reachability: Hashable, Codable, Sendable {
-  /// How many VIPs have no session for their address family.
+  /// The number of VIPs that have no BGP session for their address family.
   var unrouted: Int = 0
   var bgpSessions: BGPSessionRecord?
 
-  /// Lower is better.
+  /// The sort key for comparing nodes by their BGP sessions. Lower is better.
   var order: (Int, Int) { (unrouted, bgpSessions?.deficit ?? 0) }
 
   func isBehind(_ other: Reachability) -> Bool {
     unrouted == other.unrouted ? bgpSessions?.isBehind(other.bgpSessions) == true : unrouted > other.unrouted
   }
 
-  /// Why the operator cannot give the group to this node, which is behind another.
+  /// Returns the message that refuses a manual handover to `node`, whose BGP sessions are worse than those of `other`.
   func refusal(toMove group: String, to node: String, ratherThan other: String) -> String {
     let lack: String =
       unrouted > 0 ? "has no BGP session to announce \(group)" : "has fewer of its BGP sessions than \(other)"

@@ -8,13 +8,13 @@ struct StateRequest: Hashable, Codable, Sendable {
   private var askedAt: Instant?
   /// Whether the request is still to be sent.
   var isDue: Bool = false
-  /// Any report is news, even if it repeats the last one.
+  /// Whether any report from a peer triggers an evaluation of the group, even one that repeats the last report.
   var takesAnyReport: Bool = false
 
   /// The least time between two requests.
   private static let spacing: Duration = .milliseconds(10)
 
-  /// Asks now and every few milliseconds.
+  /// Asks the peers for their reports, at most once per `spacing`, and sets a timer to ask again.
   mutating func send(_ pass: inout Pass) {
     takesAnyReport = true
     let spacing: Duration = max(Self.spacing, pass.context.speakingTime)
