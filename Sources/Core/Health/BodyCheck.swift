@@ -1,8 +1,8 @@
-// Holds a body against its rules while it streams by: nothing of it is kept.
+// Checks a response body against text rules as it streams in, without storing the body.
 
 import Protocols
 
-/// The rules of a body, with how far each has got.
+/// The text rules for one response body, with the progress of each search.
 package struct BodyCheck {
   private var wanted: [TextSearch] = []
   private var unwanted: [TextSearch] = []
@@ -27,13 +27,13 @@ package struct BodyCheck {
     for index in unwantedPatterns.indices { unwantedPatterns[index].feed(bytes) }
   }
 
-  /// Whether something was seen that must not be there.
+  /// Whether the body so far contains forbidden text or matches a forbidden pattern.
   package var isBroken: Bool { unwanted.contains(where: \.isFound) || unwantedPatterns.contains(where: \.isFound) }
 
-  /// Whether all that must be there was seen, whatever follows.
+  /// Whether all required texts and patterns have been found in the body so far.
   package var hasSeenAll: Bool { wanted.allSatisfy(\.isFound) && patterns.allSatisfy(\.isFound) }
 
-  /// Whether all rules were kept, now that the body is complete.
+  /// Whether the body satisfies all rules. Meaningful only once the body is complete.
   package var isKept: Bool {
     !isBroken && wanted.allSatisfy(\.isFound) && patterns.allSatisfy(\.isFoundByEnd)
       && !unwantedPatterns.contains(where: \.isFoundByEnd)
@@ -41,7 +41,7 @@ package struct BodyCheck {
 }
 
 extension PatternSearch {
-  /// Whether it is found in a text that ends here.
+  /// Whether the pattern matches, assuming that the input ends after the bytes fed so far.
   fileprivate var isFoundByEnd: Bool {
     var search = self
     search.finish()

@@ -1,25 +1,24 @@
-// A protocol exchange on a stream, without I/O: bytes out, bytes in, and what they amount to.
+// The client side of a probe's protocol, as a state machine without I/O.
 //
-// A dialogue bounds what it keeps by itself; how many bytes come in for one question, and for how long, is bounded by
-// the caller.
+// A dialogue limits its own buffers. The caller limits the size and the duration of each response.
 
-/// One side of a conversation with a service. Its life is that of one connection.
+/// A probe's side of a request-response protocol. Each connection has its own instance.
 package protocol Dialogue {
-  /// The bytes of the next question; empty where the service speaks first.
+  /// Returns the bytes of the next request, or none if the server speaks first.
   mutating func question() -> [UInt8]
-  /// Takes what came from the service since the question.
+  /// Parses the next bytes of the service's response.
   mutating func hear(_ bytes: some Collection<UInt8>) -> DialogueProgress
-  /// The service has nothing more to say: it closed its side in the middle of an answer.
+  /// Handles end of file from the service in the middle of a response.
   mutating func hearEnd() -> DialogueProgress
-  /// What is known to be wrong with the answer so far; it stands when the rest never comes.
+  /// A failure already found in the partial response. It is reported if the rest of the response never arrives.
   var faultSoFar: ProbeOutcome? { get }
-  /// Whether a further question can be asked on the same connection after a complete answer.
+  /// Whether the connection can be reused for another request after a complete response.
   var canGoOn: Bool { get }
   /// The bytes to send before closing, after a complete answer.
   var closingBytes: [UInt8] { get }
-  /// What a database has said of its role in the answer just completed.
+  /// The replication role that a database reported in the latest complete response.
   var evidence: RoleEvidence? { get }
-  /// What the service would not say, though that is no failure.
+  /// A warning that does not fail the probe, such as that the server refused an optional query.
   var warning: String? { get }
 }
 
@@ -35,10 +34,10 @@ extension Dialogue {
 
 package enum DialogueProgress: Hashable, Sendable {
   case incomplete
-  /// The answer goes on once the service has been sent this.
+  /// The caller must send these bytes to the service and then continue reading.
   case reply([UInt8])
-  /// These bytes are the last in the clear. Once TLS is agreed, the dialogue is asked for its question again.
+  /// The caller must send these bytes in cleartext and start TLS. After the handshake it calls `question()` again.
   case startTLS(after: [UInt8])
-  /// What is wrong with it, nil when nothing is, and what the service said, for people.
+  /// The response is complete. `fault` is nil on success, and `said` summarises the response for display.
   case complete(fault: ProbeOutcome?, said: String)
 }

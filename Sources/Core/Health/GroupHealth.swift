@@ -1,14 +1,13 @@
-// What all probes of one group say together about this host: may it hold the addresses, and how well would it do so?
+// Combines the probes of one group into this node's eligibility and effective priority.
 //
-// Only a passing probe speaks for the host. A probe that is failing, or that has not said anything yet, either forbids
-// the addresses, costs points of priority, or changes nothing, whichever the operator chose; or a rule over several of
-// them decides (ProbeRule). A new configuration must not move addresses by itself, so verdicts survive it, and a probe
-// that is new to a healthy group is believed until it fails.
+// A probe that is failing or has no verdict yet makes the node ineligible, lowers its priority or has no effect, as
+// configured. Alternatively a rule over several probes decides (ProbeRule). A reload must not move VIPs by itself, so
+// verdicts survive it, and a probe that is added to a healthy group counts as passing until it fails.
 
-/// A probe that does not speak for this host, and why.
+/// A probe that is not passing, with the reason.
 package struct ProbeFault: Hashable, Codable, Sendable {
   package let name: String
-  /// What its latest failure was; nil while it has no result yet.
+  /// The probe's latest failure, or nil while it has no result yet.
   package let outcome: ProbeOutcome?
 
   package init(name: String, outcome: ProbeOutcome?) {
@@ -18,7 +17,7 @@ package struct ProbeFault: Hashable, Codable, Sendable {
 }
 
 extension ProbeFault: CustomStringConvertible {
-  /// `web: connection refused`
+  /// For example `web: connection refused`.
   package var description: String { "\(name): \(outcome.map(String.init(describing:)) ?? "no result yet")" }
 }
 
@@ -27,9 +26,9 @@ package struct GroupHealth: Hashable, Codable, Sendable {
   package struct Probe: Hashable, Codable, Sendable {
     package fileprivate(set) var specification: ProbeSpecification
     package fileprivate(set) var judgement: RiseFall
-    /// What its latest success adds to the priority while it passes; see `ProbeResult.weight`.
+    /// The priority points from the latest successful attempt, added while the probe passes; see `ProbeResult.weight`.
     package fileprivate(set) var weight = 0
-    /// The other nodes, in the order of the configuration, where each asks the service of the others.
+    /// The results exchanged with each peer, in configuration order. Empty unless the nodes probe each other's service.
     package fileprivate(set) var peers: [PeerFindings] = []
 
     fileprivate init(_ specification: ProbeSpecification, presumed: RiseFall.State = .unknown) {
@@ -42,7 +41,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
       specification.peers?.judge(own: judgement.state, reports: peers.lazy.map(\.word)) ?? judgement.state
     }
 
-    /// What it adds to the priority now.
+    /// The points that this probe currently adds to the node's priority.
     package var gain: Int { state == .passing ? weight : 0 }
 
     fileprivate var fault: ProbeFault? {
@@ -60,7 +59,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
       peers.first { $0.word != .unknown }.map { .reported(by: $0.node, $0.word) }
     }
 
-    /// Sets the peers, if the probe uses any. Known peers keep their findings.
+    /// Sets the list of peers, if the nodes probe each other's service. Peers that remain keep their results.
     fileprivate mutating func meet(_ nodes: [String]) {
       let known = peers
       guard specification.peers != nil else { return peers = [] }
@@ -76,10 +75,10 @@ package struct GroupHealth: Hashable, Codable, Sendable {
 
   /// The probes in the order of the configuration.
   package private(set) var probes: [Probe]
-  /// What must hold among the probes that it mentions; nil when each speaks for itself.
+  /// The all/any/at-least rule over the group's probes, or nil if each probe counts on its own.
   package private(set) var rule: ProbeRule?
 
-  /// A group at start-up: nothing is known yet.
+  /// Creates the state at startup, in which no probe has a verdict.
   ///
   /// - Parameter peers: The names of the other nodes that take part.
   package init(_ specifications: [ProbeSpecification], rule: ProbeRule? = nil, peers: [String] = []) {
@@ -91,24 +90,24 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     self.rule = rule
   }
 
-  /// The position of the probe of this name; nil when there is none (any more).
+  /// Returns the index of the named probe, or nil if there is no such probe.
   package func index(of name: String) -> Int? {
     probes.firstIndex { $0.specification.name == name }
   }
 
-  /// Whether a result only says once more what is believed already: a success of what passes, worth what it was.
+  /// Returns whether a result changes nothing: it is a success of a probe that already passes, with the same weight.
   package func isConfirmed(by result: ProbeResult, at index: Int, of node: String? = nil) -> Bool {
     guard result.outcome.isSuccess, probes.indices.contains(index) else { return false }
     guard let node else { return probes[index].judgement.state == .passing && probes[index].weight == result.weight }
     return probes[index].peers.first { $0.node == node }?.judgement.state == .passing
   }
 
-  /// Takes one result of the probe at this position into account; returns the change of its verdict, if any. A
-  /// position that does not exist, or a node, is ignored: a result may arrive after its probe was removed.
+  /// Records one result of the probe at `index`, and returns the change of its verdict, if any. An unknown index or
+  /// node is ignored, because a result may arrive after its probe was removed.
   ///
   /// - Parameters:
-  ///   - node: Whose service was asked; nil for the one of this node.
-  ///   - now: The time since any moment that is fixed.
+  ///   - node: The peer whose service was probed, or nil for the local service.
+  ///   - now: A monotonic time with any origin.
   package mutating func record(
     _ result: ProbeResult,
     at index: Int,
@@ -125,8 +124,8 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     return probes[index].judgement.record(result, at: now, isExcused: isExcused)
   }
 
-  /// Applies a changed list. A probe of the same name keeps its verdict, whatever else about it changed; a new one
-  /// is presumed passing if the group is eligible now, so that adding it does not move addresses before it has spoken.
+  /// Applies a reloaded list of probes. A probe with the same name keeps its verdict, whatever else changed. A new
+  /// probe is presumed passing if the node is eligible, so that adding it does not move VIPs before its first result.
   ///
   /// - Parameter peers: The names of the other nodes that take part.
   package mutating func reconfigure(
@@ -148,13 +147,13 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     self.rule = rule
   }
 
-  /// Whether this host may hold the group's addresses. A group without probes is always eligible.
+  /// Whether the probes allow this node to hold the group's VIPs. Always true for a group without probes.
   package var isEligible: Bool { fault == nil }
 
-  /// What forbids this host to hold the group's addresses: the first probe that is not passing though it must, or that
-  /// keeps the rule from holding; one without a verdict where that is what is waited for.
+  /// The probe that makes this node ineligible, or nil: the first required probe that is not passing, or else one that
+  /// breaks the rule. If pending verdicts could still satisfy the rule, a probe without a verdict is named.
   package var fault: ProbeFault? {
-    // By index: to copy a probe costs more than to ask it.
+    // Iterating by index avoids copying each probe, which would cost more than the check.
     for index in probes.indices where probes[index].specification.consequence == .ineligible {
       if let fault = probes[index].fault { return fault }
     }
@@ -166,7 +165,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     return faults.first { $0.isPending == isOpen } ?? faults.first
   }
 
-  /// The priority with what the passing probes add and without the weights of those that are not passing, 1 to 254.
+  /// Returns `base` plus the points of passing probes, minus the weights of the other probes, clamped to 1 to 254.
   package func effectivePriority(base: Int) -> Int {
     var gained = 0
     for index in probes.indices {
@@ -179,7 +178,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     return min(max(base + gained, 1), 254)
   }
 
-  /// The same if no probe were failing.
+  /// Returns the effective priority without the deductions for probes that are not passing.
   package func priorityIfPassing(base: Int) -> Int { min(max(probes.reduce(base) { $0 + $1.gain }, 1), 254) }
 
   /// The probes that are not passing, in the order of the configuration.
@@ -189,12 +188,12 @@ package struct GroupHealth: Hashable, Codable, Sendable {
   /// the first 16 probes fit; the configuration allows no more.
   package var packedVerdicts: UInt64 { Self.pack(probes.lazy.map(\.judgement.verdict)) }
 
-  /// What this node finds of the service on another one, packed likewise; 0 when it has found nothing.
+  /// Returns this node's verdicts on a peer's service, four bits for each probe, or 0 if there are none.
   package func packedFindings(of node: String) -> UInt64 {
     Self.pack(probes.lazy.map { $0.peers.first { $0.node == node }?.judgement.verdict ?? .unknown })
   }
 
-  /// Forgets what this node has found of the service on a dead node, which may return healthy or not.
+  /// Discards this node's verdicts on a dead peer's service, which may be in any state when the peer returns.
   package mutating func forgetFindings(of node: String) {
     for index in probes.indices {
       guard let peer = probes[index].peers.firstIndex(where: { $0.node == node }) else { continue }
@@ -202,10 +201,10 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     }
   }
 
-  /// Takes another node's report on the service here, packed likewise, in place of its last one; 0 when it has none any
-  /// more. Returns the verdicts that are new, and whether that changes what is believed of any probe.
+  /// Stores a peer's verdicts on the local service (four bits for each probe, 0 for none), replacing its last report.
+  /// Returns the verdicts that changed, and whether the combined state of any probe changed.
   ///
-  /// - Parameter isExcused: Whether a failure that would make a passing probe fail is left for later.
+  /// - Parameter isExcused: Returns true to postpone a reported failure of a probe that is passing.
   package mutating func hear(
     _ word: UInt64,
     from node: String,
@@ -227,7 +226,7 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     return (news, changesBelief)
   }
 
-  /// What another node has found of one probe's service.
+  /// A peer's changed verdict on the local service, for one probe.
   package struct News: Hashable, Sendable {
     package let probe: String
     package let verdict: ProbeVerdict

@@ -1,17 +1,17 @@
-// A service that flaps is believed later each time: moving addresses to a host costs every client, so a host that lost
-// them twice in a short while has to show for longer that it is healthy (RFC 2439 calls it damping).
+// Flap damping for probes (RFC 2439). Moving VIPs affects every client, so a service that failed twice in a short time
+// must stay healthy for longer before its probe passes again.
 //
-// The first failure after a quiet time costs nothing. Each further one doubles the time for which successes must last
-// without a break before they count; a service that then stays healthy for the longest such time starts afresh.
+// The first failure after a stable period has no penalty. Each further failure doubles the time for which attempts must
+// succeed without a break. The penalty is reset once the probe has passed for the maximum hold-down time.
 
 import Base
 
-/// What flapping costs one probe. Times are spans since any moment that is fixed.
+/// The flap damping state of one probe. Times are monotonic, with any origin.
 package struct HoldDown: Hashable, Codable, Sendable {
   package struct Limits: Hashable, Codable, Sendable {
-    /// How long a service must be well after its second failure.
+    /// How long a service must stay healthy after its second failure before the probe passes again.
     package var first: Duration
-    /// How long it must be well at most; and how long it must then stay well to be forgiven.
+    /// The maximum hold-down time. A probe that passes for this long also has its failure count reset.
     package var longest: Duration
 
     package init(first: Duration, longest: Duration) {
@@ -20,30 +20,29 @@ package struct HoldDown: Hashable, Codable, Sendable {
     }
   }
 
-  /// How often the verdict turned to failing with no quiet time in between.
+  /// How many times the verdict has changed to failing without a stable period in between.
   package private(set) var failures = 0
-  /// Since when the verdict is passing.
   private var passingSince: Duration?
-  /// When the successes under way began.
+  /// When the current run of successful attempts began.
   private var succeedingSince: Duration?
 
-  /// How long successes must last to be believed.
+  /// Returns how long attempts must succeed without a break before the probe may pass again.
   package func span(_ limits: Limits?) -> Duration {
     guard let limits, failures > 1 else { return .zero }
     return limits.first.doubled(failures - 2, atMost: limits.longest)
   }
 
-  /// How much longer the successes under way must last; zero when nothing holds them down.
+  /// Returns how much longer attempts must keep succeeding, or zero if no hold-down applies.
   package func remaining(_ limits: Limits?, at now: Duration) -> Duration {
     max(span(limits) - (succeedingSince.map { now - $0 } ?? .zero), .zero)
   }
 
-  /// Takes note of a result before it is judged.
+  /// Updates the current run of successes. Called for each result before the verdict is decided.
   mutating func note(isSuccess: Bool, at now: Duration) {
     succeedingSince = isSuccess ? succeedingSince ?? now : nil
   }
 
-  /// Takes note that the verdict has changed.
+  /// Records a change of the verdict, and counts a change to failing as a flap.
   mutating func changed(to isPassing: Bool, _ limits: Limits?, at now: Duration) {
     if isPassing {
       passingSince = now

@@ -1,25 +1,20 @@
-// A service that is also asked from outside. Its own host may find it healthy while no other host reaches it (a
-// firewall, an address it does not listen on), or unhealthy while all others are served (a loopback, a local resolver).
-// So each node may ask the service of the others over the network, with the same question, and tell them what it finds.
+// Probing a service from other nodes. A service may look healthy locally while no other host reaches it (a firewall, a
+// wrong listen address), or unhealthy locally while others are served (a fault of loopback or the local resolver). So
+// each node can run the same probe against its peers' services, and report the verdicts to them.
 //
-// A peer's result is a report, and not a fact: it counts as long as the node that says it is alive and in contact, and
-// no longer. A node that is alone judges by itself.
+// A peer's report counts only while that peer is alive and in contact. A node without peers uses its own verdict.
 
 import Base
 
 /// When a service that peers also probe counts as unhealthy.
 package enum PeerRule: String, Hashable, Sendable, CaseIterable, Codable {
-  /// When its own node finds it so, and the others that have a verdict agree.
+  /// The service is unhealthy if the local probe fails and so does that of every peer that has a verdict.
   case both
-  /// When its own node finds it so, or all others do that have a verdict.
+  /// The service is unhealthy if the local probe fails, or if that of every peer that has a verdict fails.
   case either
 
-  /// The combined verdict on a service. As long as its own node has no verdict there is none: a node that starts asks
-  /// itself.
-  ///
-  /// - Parameters:
-  ///   - own: What its own node finds.
-  ///   - reports: What the others find.
+  /// Combines the local verdict on a service with the peers' verdicts. The result is unknown while the local verdict
+  /// is, so a starting node always waits for its own probe.
   package func judge(own: RiseFall.State, reports: some Sequence<ProbeVerdict>) -> RiseFall.State {
     let said = reports.filter { $0 != .unknown }
     guard own != .unknown, !said.isEmpty else { return own }
@@ -33,17 +28,18 @@ package enum PeerRule: String, Hashable, Sendable, CaseIterable, Codable {
   }
 }
 
-/// Another node, as far as one probe is concerned.
+/// The verdicts that this node and one peer have on each other's service, for one probe.
 package struct PeerFindings: Hashable, Codable, Sendable {
   package let node: String
-  /// What this node finds when it asks the service there.
+  /// This node's verdict on the peer's service.
   package internal(set) var judgement: RiseFall
-  /// What that node finds when it asks the service here; unknown when it has no verdict or is not in contact.
+  /// The peer's verdict on this node's service; unknown if the peer has none or is not in contact.
   package internal(set) var word: ProbeVerdict = .unknown
 }
 
 extension ProbeSpecification.Kind {
-  /// What is asked over the network; nil for a socket in the file system, a program, and what is only watched.
+  /// The IP address and port that the probe contacts. Nil for a Unix socket, a program or a probe that watches the
+  /// host.
   package var endpoint: Endpoint? {
     switch self {
     case .tcp(let probe): probe.target.endpoint
@@ -58,7 +54,7 @@ extension ProbeSpecification.Kind {
     }
   }
 
-  /// The same question to the same port at another address; itself where there is no address.
+  /// Returns a copy that probes the same port at another IP address. A probe without an address is returned unchanged.
   package func moved(to address: IPAddress) -> Self {
     guard let port = endpoint?.port else { return self }
     let endpoint = Endpoint(address: address, port: port)

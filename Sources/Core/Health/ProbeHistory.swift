@@ -1,11 +1,11 @@
-// What a probe found of late, for people: enough to see a trend, and small enough to be kept for every probe.
+// The recent results of a probe, for display: enough to see a trend, and small enough to keep for every probe.
 
 /// The last attempts of one probe.
 package struct ProbeHistory: Hashable, Sendable {
   /// One finished attempt.
   package struct Mark: Hashable, Sendable {
     package let verdict: ProbeVerdict
-    /// How long it took, in microseconds; 0 unless it passed.
+    /// The attempt's duration, or 0 if it did not pass.
     package let microseconds: UInt32
 
     package init(_ outcome: ProbeOutcome) {
@@ -24,7 +24,7 @@ package struct ProbeHistory: Hashable, Sendable {
 
   private var ring: [Mark] = []
   private var next = 0
-  /// How many attempts there were, and how many of them failed.
+  /// The total number of attempts; `failures` counts those that failed.
   package private(set) var attempts: UInt64 = 0
   package private(set) var failures: UInt64 = 0
 
@@ -45,7 +45,7 @@ package struct ProbeHistory: Hashable, Sendable {
   package var marks: [Mark] { Array(ring[next...] + ring[..<next]) }
 }
 
-/// A step of an attempt that was watched, and when it was done, counted from the attempt's start.
+/// One step of a traced probe attempt, with the time from the attempt's start to the step's completion.
 package struct ProbeStep: Hashable, Sendable {
   /// Such as "connected".
   package let name: String
@@ -60,9 +60,9 @@ package struct ProbeStep: Hashable, Sendable {
 /// An attempt run at an operator's request.
 package struct ProbeTrial: Hashable, Sendable {
   package let outcome: ProbeOutcome
-  /// From its start to its result.
+  /// The duration of the attempt.
   package let took: Duration
-  /// What was done on the way, in order.
+  /// The steps of the attempt, such as "connected", in order.
   package let steps: [ProbeStep]
 
   package init(outcome: ProbeOutcome, took: Duration, steps: [ProbeStep]) {

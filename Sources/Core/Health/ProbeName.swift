@@ -1,6 +1,4 @@
-// Names a probe among those of all groups.
-
-/// A probe, by name.
+/// Identifies a probe by its group and its name.
 package struct ProbeName: Hashable, Sendable {
   package let group: String
   package let probe: String

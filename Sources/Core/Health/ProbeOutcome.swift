@@ -1,15 +1,15 @@
-// What one attempt of a probe found. Each way to fail has its own case, because "connection refused" and "timeout"
-// send an operator to different places.
+// The outcome of one probe attempt. Each kind of failure has its own case, because "connection refused" and "timeout"
+// call for different troubleshooting.
 
 package enum ProbeOutcome: Codable, Hashable, Sendable {
   /// The service answered as expected, after this long.
   case passed(Duration)
   /// Nothing listens: the connection was refused.
   case refused
-  /// Nothing listens any more, and the connection that stood has ended: with a goodbye, as of a service that is
-  /// stopped, or without one, as of a service that died. Only where the protocol has a goodbye.
+  /// The persistent connection ended and a new one was refused. `saidGoodbye` distinguishes an orderly shutdown from a
+  /// crash, so this case is used only for protocols that announce a close, such as TLS and HTTP/2.
   case gone(saidGoodbye: Bool)
-  /// No complete answer within the timeout; how far it got.
+  /// No complete response arrived within the timeout. The value is the stage that the attempt had reached.
   case timeout(Stage)
   /// The connection was reset (RST) by the service.
   case reset
@@ -23,35 +23,35 @@ package enum ProbeOutcome: Codable, Hashable, Sendable {
   case wrongBody
   /// The answer was not valid in its protocol, or longer than a probe reads.
   case malformed(String)
-  /// TLS could not be agreed upon, or the certificate is not to be trusted; carries the cause.
+  /// The TLS handshake failed, or the certificate is not trusted; carries the cause.
   case tls(String)
-  /// The answer was valid, and not the one that was asked for; carries what is wrong with it.
+  /// The response was well-formed but not the expected one; carries the difference.
   case unexpected(String)
-  /// The server said clearly that it does not play the part that was asked for; carries what it is instead.
+  /// The database clearly does not have the required role; carries a description of its actual state.
   case wrongRole(String)
-  /// The command ended with this status, which is not 0, and said this, if anything: one line.
+  /// The command exited with a nonzero status. `said` is one line of its output, or empty.
   case exited(Int32, said: String = "")
   /// The command was ended by this signal.
   case killed(Int32)
-  /// What is watched is not as it should be; says so in words of its own, such as "eth0 has no carrier".
+  /// A watched condition does not hold; carries the whole message, such as "eth0 has no carrier".
   case unmet(String)
-  /// The attempt could not be made, because this host had run out of something that it takes, such as open files: that
-  /// says nothing of the service, neither good nor bad.
+  /// The attempt could not be made, because this host ran out of a resource such as file descriptors. This counts as
+  /// neither success nor failure of the service.
   case notAsked(String)
-  /// Another node asked, and found something of this kind: its heartbeat says no more.
+  /// A peer's probe of this node's service failed. The peer's heartbeat carries only the kind of failure.
   case reported(by: String, ProbeVerdict)
 
-  /// How far an attempt got before its time was up: each sends an operator to another place.
+  /// The stage that an attempt had reached when it timed out.
   package enum Stage: String, Codable, Hashable, Sendable, CaseIterable {
     /// No answer to the connection's first packet: a full listen backlog, or a filter that drops it.
     case connecting = "while connecting"
-    /// The connection stands, and TLS does not.
+    /// The TCP connection is established, but the TLS handshake has not finished.
     case handshake = "in the TLS handshake"
-    /// All was sent, and nothing came back: the process hangs.
+    /// The request was sent and no response arrived, which suggests that the server hangs.
     case answer = "waiting for the answer"
     /// The answer began, and did not end.
     case middle = "in the middle of the answer"
-    /// The command runs on.
+    /// The probe's command is still running.
     case command = "of the command"
   }
 
@@ -59,7 +59,7 @@ package enum ProbeOutcome: Codable, Hashable, Sendable {
     if case .passed = self { true } else { false }
   }
 
-  /// Whether it says anything of what was asked.
+  /// Whether the outcome says anything about the service. False if the attempt could not be made.
   package var isEvidence: Bool {
     if case .notAsked = self { false } else { true }
   }
@@ -110,7 +110,7 @@ package enum ProbeVerdict: UInt8, Codable, Hashable, Sendable, CaseIterable {
   case unexpected = 11
   case exited = 12
   case unmet = 13
-  /// 0.1.0 reads it as `unknown`.
+  /// Baton 0.1.0 decodes this value as `unknown`.
   case wrongRole = 14
 
   package init(_ outcome: ProbeOutcome) {

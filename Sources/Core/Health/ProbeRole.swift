@@ -1,5 +1,5 @@
-// Probes that ask a database which role it has. Such an answer is a decision of the database or its manager, and no
-// symptom that a second attempt would have to confirm. Docs/Design/Primaries.md has the rules.
+// Probes that query a database's role. The role is decided by the database or its cluster manager, so a clear answer
+// needs no second attempt to confirm it. Docs/Design/Primaries.md has the rules.
 
 extension ProbeSpecification.Kind {
   /// The role that the server must have; nil when any will do.
@@ -13,15 +13,15 @@ extension ProbeSpecification.Kind {
     }
   }
 
-  /// Whether it asks for a role, or for a state in a Galera cluster.
+  /// Whether the probe requires a database role or a Galera state.
   package var asksRole: Bool {
     if case .mysql(let probe) = self, probe.galera != nil { true } else { role != nil }
   }
 }
 
 extension ProbeOutcome {
-  /// Whether this is a clear "no" to a question about the role. Patroni says that with status 503, and a server that is
-  /// down has no role. Silence is not clear: a busy primary is slow too.
+  /// Whether the outcome proves that the server lacks the required role. Patroni says so with status 503, and a server
+  /// that is down has no role. A timeout proves nothing, because a busy primary can be slow.
   var deniesRole: Bool {
     switch self {
     case .wrongRole, .wrongStatus(503), .refused, .gone: true
@@ -31,7 +31,7 @@ extension ProbeOutcome {
 }
 
 extension [ProbeSpecification] {
-  /// Whether a node is ineligible while all probes of some kind fail, however the others stand.
+  /// Returns whether a node is ineligible if all probes selected by `isMeant` fail, even when all other probes pass.
   package func need(under rule: ProbeRule?, _ isMeant: (ProbeSpecification.Kind) -> Bool) -> Bool {
     let meant: [ProbeSpecification] = filter { isMeant($0.kind) }
     guard !meant.isEmpty else { return false }

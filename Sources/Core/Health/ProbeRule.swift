@@ -1,21 +1,19 @@
-// A rule over several probes: all of them, any of them, or so many of them, and rules in the place of probes.
+// A rule that requires all, any or at least N of several probes to pass. Rules can be nested.
 //
-// A probe that a rule mentions forbids nothing by itself any more; the rule does. Where a verdict is still out, the
-// rule is open as long as that verdict could decide it.
+// A probe that a rule names affects eligibility only through the rule. The rule is undecided while a probe without a
+// verdict could still decide it.
 
-/// What must hold among probes for a host to be allowed to hold a group.
+/// The combination of probes that must pass for a node to be eligible for a group.
 package indirect enum ProbeRule: Hashable, Codable, Sendable {
-  /// This probe passes.
+  /// The named probe must pass.
   case probe(String)
-  /// At least so many of these hold. All of them: as many as there are; any: 1.
+  /// At least the given number of the nested rules must hold.
   case atLeast(Int, of: [ProbeRule])
 
-  /// All of these hold.
   package static func all(_ rules: [ProbeRule]) -> ProbeRule { .atLeast(rules.count, of: rules) }
-  /// One of these holds.
   package static func any(_ rules: [ProbeRule]) -> ProbeRule { .atLeast(1, of: rules) }
 
-  /// The names that it mentions, in order.
+  /// The names of the probes in the rule, in order.
   package var names: [String] {
     switch self {
     case .probe(let name): [name]
@@ -23,7 +21,7 @@ package indirect enum ProbeRule: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether the rule holds when these probes pass.
+  /// Evaluates the rule. `passes` tells whether the probe with a given name is passing.
   package func holds(_ passes: (String) -> Bool) -> Bool {
     switch self {
     case .probe(let name): passes(name)
@@ -33,7 +31,7 @@ package indirect enum ProbeRule: Hashable, Codable, Sendable {
 }
 
 extension ProbeRule: CustomStringConvertible {
-  /// `http and (ping-a or ping-b)`, `2 of ping-a, ping-b, ping-c`
+  /// For example `http and (ping-a or ping-b)` or `2 of ping-a, ping-b, ping-c`.
   package var description: String { text(isInner: false) }
 
   private func text(isInner: Bool) -> String {

@@ -1,20 +1,18 @@
-// When a probe asks: a grid of its own, laid once, and a quicker pace while it is not certain.
+// Computes when a probe's attempts start.
 //
-// Each attempt belongs to one line of a grid that is an interval wide, and comes up to a tenth of an interval after
-// its line, by chance: many probes spread, and yet a day has exactly as many intervals as it should, since a late
-// attempt does not move the next line. Chance chooses among the ticks of a clock that all probes share, so that a
-// thousand a second wake their thread a hundred times, not a thousand. While results have not settled - fewer of one
-// kind in a row than `rise` or `fall` ask for - the next attempt follows after `fast-interval` instead; then the probe
-// returns to its grid. Docs/Reference/Probes.md has the keys; the bound below is what follows from all of them
-// together.
+// Each probe has a fixed grid of times, one interval apart. An attempt starts at its grid time plus a random jitter of
+// up to a tenth of the interval, which spreads the probes without drift. The jitter is aligned to ticks that all probes
+// share, so that a thousand attempts a second wake the thread only a hundred times. While there are fewer equal results
+// in a row than `rise` or `fall` requires, the next attempt follows after `fast-interval` instead, and then the probe
+// returns to its grid. Docs/Reference/Probes.md has the keys; `DetectionBound` computes the resulting detection time.
 
 import Base
 
-/// The schedule of one probe. Times are spans since any moment that is fixed for the probe's life.
+/// The schedule of one probe. Times are monotonic, with any origin.
 package struct ProbeSchedule: Hashable, Sendable {
-  /// How much later than its line an attempt may be, as a share of the interval.
+  /// The maximum random delay of an attempt, as a fraction of the interval.
   package static let jitter = 0.1
-  /// The distance of the ticks on which attempts fall, where the jitter leaves room for one: at intervals of 100 ms or
+  /// Attempts start at multiples of this time if the jitter allows it, which it always does at intervals of 100 ms or
   /// more.
   package static let tick = Duration.milliseconds(10)
 
@@ -23,9 +21,9 @@ package struct ProbeSchedule: Hashable, Sendable {
   private let jitter: Double
   private let rise: Int
   private let fall: Int
-  /// The first line of the grid.
+  /// The time from which the regular attempts are spaced at whole intervals.
   private let origin: Duration
-  /// How many results of the same kind came in a row, and which.
+  /// The number of consecutive successes (if `isHealthy`) or consecutive failures.
   private var run = 0
   private var isHealthy = false
 
@@ -41,10 +39,11 @@ package struct ProbeSchedule: Hashable, Sendable {
     origin = start + interval.scaled(by: min(max(phase, 0), 1))
   }
 
-  /// A change of role is to be noticed within one interval, so those questions keep to their lines.
+  /// Returns the jitter as a fraction of the interval. Role probes have none, to notice a role change within one
+  /// interval.
   static func jitter(of probe: ProbeSpecification) -> Double { probe.kind.asksRole ? 0 : jitter }
 
-  /// Whether the latest results do not amount to a verdict, or to its confirmation, yet.
+  /// Whether the current run of successes is still shorter than `rise`, or the run of failures shorter than `fall`.
   package var isChanging: Bool { run > 0 && run < (isHealthy ? rise : fall) }
 
   package mutating func note(isSuccess: Bool) {
@@ -52,9 +51,9 @@ package struct ProbeSchedule: Hashable, Sendable {
     isHealthy = isSuccess
   }
 
-  /// The time of the attempt that belongs to the next line. Lines that have passed are left out, not caught up with.
+  /// Returns the start time of the next regular attempt, with jitter. Missed intervals are skipped.
   ///
-  /// - Parameter luck: Chance, from 0 to 1.
+  /// - Parameter luck: A random number from 0 to 1.
   package func next(after now: Duration, luck: Double) -> Duration {
     let (now, origin, interval) = (now.nanoseconds, origin.nanoseconds, interval.nanoseconds)
     let line = now < origin ? origin : origin + ((now - origin) / interval + 1) * interval
@@ -67,25 +66,26 @@ package struct ProbeSchedule: Hashable, Sendable {
     return .nanoseconds((first + min(Int64(Double(count) * luck), count - 1)) * tick)
   }
 
-  /// When the attempt after one that began then is to begin, if results have not settled; nil when the grid says it.
+  /// Returns `attempt` plus `fast-interval` while `rise` or `fall` is being counted, or nil if the regular schedule
+  /// applies.
   package func hurried(after attempt: Duration) -> Duration? {
     isChanging && fastInterval < interval ? attempt + fastInterval : nil
   }
 }
 
-/// How long it takes at most until a failure of the service is a verdict.
+/// The worst-case time from a failure of the service to a failing verdict.
 ///
-/// The service may fail right after it has answered. The next attempt then begins an interval later, and a tenth for
-/// the jitter; `fall` of them must fail, the later ones at the quicker pace, none before the one before has ended; and
-/// each may have to wait for its turn where more probes are configured than may be under way. An attempt that waited
-/// may have left its line behind, so then each has its own jitter.
+/// The service may fail right after a successful attempt. The next attempt starts one interval plus jitter later. Then
+/// `fall` attempts must fail, the later ones at `fast-interval`, and none starts before the previous one has ended.
+/// Each may also be queued behind the concurrency limit. A queued attempt may miss its grid time, so each then adds
+/// jitter.
 package struct DetectionBound: Hashable, Sendable {
-  /// The service refuses, closes, or answers wrongly, at once.
+  /// The detection time if the service refuses, closes or answers wrongly without delay.
   package let error: Duration
-  /// The service does not answer any more.
+  /// The detection time if the service stops answering, so that each attempt times out.
   package let hang: Duration
 
-  /// - Parameter wait: The longest that an attempt waits for its turn: see `ProbeLoad`.
+  /// - Parameter wait: The longest time that an attempt is queued behind the concurrency limit; see `ProbeLoad`.
   package init(_ probe: ProbeSpecification, wait: Duration = .zero) {
     let jittered = probe.interval.scaled(by: 1 + ProbeSchedule.jitter(of: probe))
     let pace = probe.fastInterval ?? (wait > .zero ? jittered : probe.interval)
@@ -95,18 +95,17 @@ package struct DetectionBound: Hashable, Sendable {
   }
 }
 
-/// All probes of a host together, of which only so many may be under way.
+/// The queueing delay that the limit on concurrent attempts can cause for a host's probes.
 package struct ProbeLoad: Hashable, Sendable {
-  /// How many attempts may be under way unless the configuration says otherwise. Enough that none ever waits while
-  /// services answer; few enough that a thousand hanging ones do not hold a thousand connections.
+  /// The default limit on concurrent attempts. It is high enough that no attempt waits while services answer, and low
+  /// enough that a thousand hanging services do not hold a thousand connections.
   package static let defaultAtOnce = 64
-  /// The longest that an attempt waits for its turn.
+  /// The longest time that an attempt can be queued behind the concurrency limit.
   package let longestWait: Duration
 
-  /// - Parameter atOnce: How many attempts may be under way.
+  /// - Parameter atOnce: The limit on concurrent attempts.
   package init(_ probes: some Collection<ProbeSpecification>, atOnce: Int) {
-    // Turns are taken in order and no probe waits twice, so at most all others come first; each turn ends by its
-    // timeout.
+    // The queue is FIFO and holds each probe at most once, so at worst all other probes run first, each to its timeout.
     let excess = max(probes.count - atOnce, 0)
     let rounds = (excess + atOnce - 1) / max(atOnce, 1)
     longestWait = (probes.map(\.timeout).max() ?? .zero) * rounds

@@ -1,17 +1,17 @@
-// What an operator says about one probe of the local service: where it looks, how often, and what its verdict weighs.
+// The configuration of one probe: its target, its timing and the effect of its verdict.
 
 /// One probe of the local service, as configured.
 package struct ProbeSpecification: Hashable, Codable, Sendable {
   package enum Kind: Codable, Hashable, Sendable {
-    /// A connection is accepted, and perhaps something said over it.
+    /// The service must accept a connection, and optionally send an expected reply.
     case tcp(TCPProbe)
-    /// A datagram is answered.
+    /// The service must reply to a UDP datagram.
     case udp(UDPProbe)
     /// A name server answers a query.
     case dns(DNSProbe)
     /// A Redis server answers PING.
     case redis(RedisProbe)
-    /// A PostgreSQL server begins a session.
+    /// A PostgreSQL server answers a startup message, and optionally accepts a login.
     case postgres(PostgresProbe)
     /// A MySQL or MariaDB server lets a user log in.
     case mysql(MySQLProbe)
@@ -19,12 +19,12 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
     case http(HTTPProbe)
     /// A program ends with status 0.
     case exec(ExecProbe)
-    /// A gRPC server's health service says that it serves.
+    /// A gRPC server's health service reports SERVING.
     case grpc(GRPCProbe)
-    /// Nothing is asked: something of the host is watched.
+    /// The probe watches something on the host, such as a process or a file, instead of contacting a service.
     case watch(Watch)
 
-    /// The key that asks for this kind in the configuration: what status calls it.
+    /// The configuration key of this kind of probe, which the status also shows.
     package var word: String {
       switch self {
       case .tcp: "tcp"
@@ -40,7 +40,7 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       }
     }
 
-    /// What is asked or watched, for people.
+    /// A description of the probe's target, for display.
     package var target: String {
       switch self {
       case .tcp(let probe): "\(probe.target)"
@@ -72,7 +72,7 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       if case .watch(.file(let watch)) = self { watch.rule != .weight } else { noticesEnd || asksRole }
     }
 
-    /// Whether it tests a service that a hook may restart. A database's role is no such matter.
+    /// Whether the probe tests a service that a hook may restart. Probes of a database's role are excluded.
     package var testsService: Bool {
       switch self {
       case .watch(.process), .watch(.listener): true
@@ -81,7 +81,7 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
       }
     }
 
-    /// Whether the end of what it watches between two attempts, such as a standing connection, is noticed at once.
+    /// Whether a failure between attempts is noticed at once, through a closed persistent connection or a kernel event.
     package var noticesEnd: Bool {
       switch self {
       case .tcp(let probe): probe.isHeld
@@ -99,13 +99,13 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
 
   /// What a failing probe does to the group on this host.
   package enum Consequence: Hashable, Codable, Sendable {
-    /// The host may not hold the group's addresses.
+    /// The node may not hold the group's VIPs.
     case ineligible
     /// The host's priority is lowered by this many points (1 to 254).
     case weight(Int)
-    /// Nothing by itself: the group's rule mentions the probe.
+    /// The failure has no direct effect; the group's `ProbeRule` decides.
     case judged
-    /// Nothing: the probe is only shown.
+    /// The failure has no effect and is only displayed.
     case ignore
   }
 
@@ -114,24 +114,24 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
   package var kind: Kind
   /// The time from the start of one attempt to the start of the next.
   package var interval: Duration
-  /// The same while results have not settled: after a failure up to `fall` of them, and after a success up to `rise`;
-  /// nil for no quicker pace.
+  /// The shorter interval used while failures are counted towards `fall` or successes towards `rise`, or nil for none.
   package var fastInterval: Duration?
   /// The longest an attempt may take; at most `interval`.
   package var timeout: Duration
   /// How many successes in a row turn a failing probe into a passing one; at least 1.
   package var rise: Int
-  /// What 0.1.0 took for `rise` in the same file, where that differs. It stays in the fingerprint.
+  /// The default `rise` of Baton 0.1.0 for this probe, if it differs. The fingerprint uses it, so that both versions
+  /// match.
   package var formerRise: Int?
   /// How many failures in a row turn a passing probe into a failing one; at least 1.
   package var fall: Int
-  /// The `debounce` of a kind that does not apply it by itself, before it reports.
+  /// The `debounce` that `RiseFall` applies, for kinds of probe that do not debounce their own results.
   package var verdictDebounce: Duration = .zero
-  /// How much longer a service that flaps must be well before it is believed; nil for no longer.
+  /// The limits of flap damping, which delays the recovery of a probe that fails repeatedly. Nil turns it off.
   package var holdDown: HoldDown.Limits?
   package var consequence: Consequence
-  /// Whether the other nodes ask this node's service as well, and when it is unhealthy then; nil when they do not. Only
-  /// a kind with an `endpoint` has it.
+  /// How the peers' verdicts on this node's service combine with its own, or nil if peers do not probe it. Only a kind
+  /// with an `endpoint` can have a rule.
   package var peers: PeerRule?
 
   /// How long a failure that bypasses `fall` must last.

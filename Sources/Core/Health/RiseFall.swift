@@ -1,29 +1,28 @@
-// From single probe results to a verdict that a failover may rest on.
+// Turns individual probe results into a verdict on which a failover can be based.
 //
-// One lost answer is no illness and one good answer no cure, so a verdict changes only after `fall` failures or `rise`
-// successes in a row (HAProxy's and keepalived's words). Three cases need no counting:
+// A verdict changes only after `fall` failures or `rise` successes in a row, as in HAProxy and keepalived. There are
+// three exceptions:
 //
-// - Decisive evidence: a connection that stood healthy broke and the service then would not take a new one; or it was
-//   given up after silence, and a new one got no answer either. No lost packet or slow moment looks like this, so it
-//   is a verdict at once, or as soon as it has outlasted `debounce`.
-// - A database denies the role that it is asked for (ProbeRole).
-// - Start-up: before the first verdict there is nothing to confirm, so the first result is the verdict. In
-//   particular one plain failure is enough: a service never seen healthy must not attract the virtual addresses. Not so
-//   what a node finds of another's service: there a first failure could take the addresses away.
+// - A decisive failure: a healthy persistent connection broke and the service refused a new one, or the connection
+//   timed out and a new one got no answer either. Packet loss or a slow moment does not look like this, so the probe
+//   fails at once, or as soon as the failure has outlasted `debounce`.
+// - A database denies having the required role (ProbeRole).
+// - At startup the first result is the verdict, because a service that was never seen healthy must not attract the
+//   VIPs. Probes of a peer's service do count to `fall`, because their first failure could take the VIPs away.
 //
-// A service that flaps is held down besides: its successes must last for a while (HoldDown).
+// A flapping service must also stay healthy for a while before it passes again (HoldDown).
 
 /// One finished attempt of a probe.
 package struct ProbeResult: Codable, Hashable, Sendable {
   package let outcome: ProbeOutcome
-  /// Whether the outcome is a verdict by itself: the standing connection broke and a fresh one was refused, reset or
-  /// closed at once; or its peer had fallen silent and a fresh one was not taken in time. Means nothing for a success.
+  /// Whether this failure bypasses `fall`: the persistent connection broke and a new one was refused, reset or closed
+  /// at once, or both the persistent connection and a new one timed out. Ignored for a success.
   package let isDecisive: Bool
-  /// A coming failure, such as "certificate expires on 2026-12-01".
+  /// A warning that does not fail the attempt, such as "certificate expires on 2026-12-01".
   package let warning: String?
   /// What a success adds to the priority, −254 to 254: the number in a watched file. Means nothing for a failure.
   package let weight: Int
-  /// What a database has said of its role, whether or not that was the wanted one.
+  /// The replication state that a database reported, whether or not it has the required role.
   package let evidence: RoleEvidence?
 
   package init(
@@ -41,7 +40,7 @@ package struct ProbeResult: Codable, Hashable, Sendable {
   }
 }
 
-/// The judgement of one probe over time.
+/// The verdict of one probe, with the `rise` and `fall` counters that change it.
 package struct RiseFall: Hashable, Codable, Sendable {
   package enum State: Hashable, Codable, Sendable {
     /// No result yet.
@@ -62,36 +61,39 @@ package struct RiseFall: Hashable, Codable, Sendable {
   /// How many failures in a row turn passing into failing; at least 1.
   package private(set) var fall: Int
   package private(set) var state: State
-  /// How many results in a row spoke against the verdict. It can exceed `rise` or `fall` while a change is put off.
+  /// The number of consecutive results that contradict the verdict. It can exceed `rise` or `fall` while a change is
+  /// delayed.
   package private(set) var streak = 0
-  /// When a decisive failure came that is no verdict yet, and how long it must last to be one.
+  /// The time of a decisive failure that has not changed the verdict yet. The failure must last for `debounce` to do
+  /// so.
   private var crashedAt: Duration?
   private var debounce: Duration = .zero
-  /// Whether decisive evidence made the probe fail.
+  /// Whether a decisive failure made the probe fail, without counting to `fall`.
   package private(set) var hasBypassedFall: Bool = false
   /// How many failures came in a row, up to `fall`. A failing probe that has reached `fall` stays there.
   private var failures: Int = 0
-  /// Whether failures must be counted to from the start, too: for one whose first verdict may take something away.
+  /// Whether even the first failing verdict needs `fall` failures. Set for probes of a peer, which could cost it its
+  /// VIPs.
   package let isPatient: Bool
-  /// Whether the question is about a database's role.
+  /// Whether the probe checks a database's role.
   private var asksRole: Bool = false
-  /// What flapping costs; nil for nothing.
+  /// The limits of flap damping, or nil if it is off.
   package private(set) var holdDownLimits: HoldDown.Limits?
-  /// How the verdict has flapped.
+  /// The state of flap damping.
   package private(set) var holdDown = HoldDown()
-  /// What the latest attempt found; nil before the first.
+  /// The outcome of the latest attempt, or nil before the first.
   package private(set) var lastOutcome: ProbeOutcome?
-  /// What the latest failed attempt found; nil when none failed yet.
+  /// The outcome of the latest failed attempt, or nil if none has failed.
   package private(set) var lastFailure: ProbeOutcome?
   /// The warning, if any, of the latest attempt that succeeded or found a role.
   package private(set) var warning: String?
 
-  /// A probe without results. Counts below 1 are taken as 1.
+  /// Creates the state of a probe without results. A `rise` or `fall` below 1 is treated as 1.
   ///
   /// - Parameters:
-  ///   - presumed: What to believe until results say otherwise: `unknown` at start-up, `passing` for a probe that is
-  ///     added to a group in service, which then needs `fall` failures to count as failing.
-  ///   - isPatient: Whether `fall` counts at start-up, too, and nothing is believed meanwhile.
+  ///   - presumed: The initial verdict: `unknown` at startup, or `passing` for a probe that is added to a group in
+  ///     service, which then needs `fall` failures to fail.
+  ///   - isPatient: Whether the verdict stays unknown at startup until `fall` attempts have failed or one has passed.
   package init(
     rise: Int,
     fall: Int,
@@ -106,12 +108,12 @@ package struct RiseFall: Hashable, Codable, Sendable {
     state = presumed
   }
 
-  /// Takes one result into account; returns the change of verdict if this was the one that made it. A result that is no
-  /// evidence is only remembered: it neither adds to a streak nor ends it.
+  /// Records one result, and returns the change of the verdict if it causes one. An attempt that could not be made is
+  /// only stored as `lastOutcome`; it neither extends nor ends a streak.
   ///
   /// - Parameters:
-  ///   - now: The time since any moment that is fixed.
-  ///   - isExcused: Whether a failure is counted without becoming a verdict yet.
+  ///   - now: A monotonic time with any origin.
+  ///   - isExcused: Whether a failure is counted but may not change the verdict yet.
   package mutating func record(_ result: ProbeResult, at now: Duration, isExcused: Bool = false) -> Change? {
     lastOutcome = result.outcome
     guard result.outcome.isEvidence else { return nil }
@@ -129,7 +131,7 @@ package struct RiseFall: Hashable, Codable, Sendable {
     case .passing where succeeded, .failing where !succeeded:
       streak = 0
       return nil
-    // A database that states another role is not restarting.
+    // The debounce allows for a restart, so it does not apply to a database that is up and reports another role.
     case .passing where isExcused || result.evidence == nil && debounceEnds.map({ now < $0 }) == true: needed = .max
     case .passing: needed = crashedAt == nil ? fall : 1
     case .failing: needed = rise
@@ -145,13 +147,13 @@ package struct RiseFall: Hashable, Codable, Sendable {
     return Change(from: old, to: state, result: result)
   }
 
-  /// When a decisive failure will have outlasted `debounce`; nil unless one is being waited out.
+  /// When the pending decisive failure will have outlasted `debounce`, or nil if none is pending.
   package var debounceEnds: Duration? { crashedAt.map { $0 + debounce } }
 
-  /// Whether the probe fails on decisive evidence, and would still pass by counting alone.
+  /// Whether the probe is failing because of a decisive failure, and has not yet had `fall` failures in a row.
   package var awaitsFall: Bool { hasBypassedFall && failures < fall }
 
-  /// Applies new counts without forgetting the verdict; a count that was under way starts anew.
+  /// Applies new settings and keeps the verdict. The current streak restarts if `rise` or `fall` changed.
   package mutating func reconfigure(rise: Int, fall: Int, holdDown limits: HoldDown.Limits? = nil) {
     holdDownLimits = limits
     guard (rise, fall) != (self.rise, self.fall) else { return }
@@ -160,7 +162,7 @@ package struct RiseFall: Hashable, Codable, Sendable {
     streak = 0
   }
 
-  /// A probe without results, with a specification's counts.
+  /// Creates the state of a probe without results, using the specification's `rise`, `fall` and hold-down.
   package init(_ specification: ProbeSpecification, presumed: State = .unknown, isPatient: Bool = false) {
     self.init(
       rise: specification.rise,
@@ -172,22 +174,21 @@ package struct RiseFall: Hashable, Codable, Sendable {
     (asksRole, debounce) = (specification.kind.asksRole, specification.verdictDebounce)
   }
 
-  /// Applies a specification's counts without forgetting the verdict.
+  /// Applies the specification's `rise`, `fall`, hold-down and debounce, and keeps the verdict.
   package mutating func reconfigure(_ specification: ProbeSpecification) {
     reconfigure(rise: specification.rise, fall: specification.fall, holdDown: specification.holdDown)
     (asksRole, debounce) = (specification.kind.asksRole, specification.verdictDebounce)
   }
 
-  /// How much longer a service that has been well often enough must stay so to be believed; nil when nothing holds
-  /// its recovery down.
+  /// Returns how much longer flap damping keeps the probe failing although it has reached `rise`, or nil if it does
+  /// not.
   package func heldDown(at now: Duration) -> Duration? {
     guard state == .failing, streak >= rise else { return nil }
     let remaining = holdDown.remaining(holdDownLimits, at: now)
     return remaining > .zero ? remaining : nil
   }
 
-  /// The verdict with its reason, as a heartbeat carries it: why the probe is failing, not what its latest attempt
-  /// found on the way to recovery.
+  /// The verdict as a heartbeat carries it. A failing probe reports its latest failure, even while it is recovering.
   package var verdict: ProbeVerdict {
     switch state {
     case .unknown: .unknown

@@ -1,7 +1,7 @@
 import Base
 import Protocols
 
-/// What one login to a database is made with.
+/// The password, random bytes and cryptographic functions for one database login.
 package struct Credentials {
   /// Nil when the probe has no password file.
   let password: [UInt8]?
@@ -17,18 +17,18 @@ package struct Credentials {
 }
 
 extension Target {
-  /// Whether what is sent there crosses no network.
+  /// Whether the target is a loopback address or a Unix socket, so that traffic to it crosses no network.
   var isOnThisHost: Bool { endpoint?.address.isLoopback ?? true }
 }
 
 extension ProbeOutcome {
-  /// A server's reasons name user and host, and are longer than other text that is shown.
+  /// Returns a login failure. The server's message names user and host, so it gets a higher length limit than usual.
   static func loginFailed(because reason: String) -> ProbeOutcome {
     .unexpected("login failed: \(ReceivedText.shown(reason, atMost: 160))")
   }
 }
 
 extension DialogueProgress {
-  /// An end with a fault, which is all that there is to say.
+  /// Returns a completed exchange that failed, with the failure's description as the summary of the response.
   static func failed(_ fault: ProbeOutcome) -> DialogueProgress { .complete(fault: fault, said: "\(fault)") }
 }

@@ -1,4 +1,4 @@
-// A query over TCP, for a response that fits into no datagram (RFC 7766).
+// A DNS query over TCP, for a response that is too large for UDP (RFC 7766).
 
 import Protocols
 

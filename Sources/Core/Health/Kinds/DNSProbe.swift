@@ -1,9 +1,9 @@
-// What a probe asks of a name server, and what counts as an answer.
+// The settings of a DNS probe, and the check of the response.
 
 import Base
 import Protocols
 
-/// A question to a name server.
+/// A DNS query and the response that counts as healthy.
 package struct DNSProbe: Codable, Hashable, Sendable {
   /// Where the server listens: on UDP, and on TCP for long answers.
   package var endpoint: Endpoint
@@ -11,7 +11,7 @@ package struct DNSProbe: Codable, Hashable, Sendable {
   package var type: DNSType
   /// The response code that counts as healthy.
   package var expectedCode: DNSCode
-  /// Addresses of which one must be in the answer; empty when anything will do.
+  /// The answer must contain at least one of these addresses. If the list is empty, any address is accepted.
   package var expectedAddresses: [IPAddress]
 
   package init(
@@ -28,7 +28,7 @@ package struct DNSProbe: Codable, Hashable, Sendable {
     self.expectedAddresses = expectedAddresses
   }
 
-  /// What is wrong with a response to this question; nil when nothing is.
+  /// Returns the failure if the response is not as expected, or nil.
   package func fault(in response: DNSResponse) -> ProbeOutcome? {
     guard response.code == expectedCode else { return .unexpected("\(response.code)") }
     guard expectedCode == .noError else { return nil }

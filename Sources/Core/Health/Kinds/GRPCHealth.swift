@@ -1,12 +1,12 @@
-// The two messages of grpc.health.v1.Health/Check and what the answers mean: one message has one text, the other one
-// number (grpc/health/v1/health.proto).
+// Encodes the request and decodes the response of grpc.health.v1.Health/Check. The request has one string field and the
+// response one enum field (grpc/health/v1/health.proto).
 
 import Protocols
 
-/// The words of gRPC's health service.
+/// The messages of gRPC's health checking protocol.
 package enum GRPCHealth {
   package static let path = "/grpc.health.v1.Health/Check"
-  /// The longest message that is read; an answer has two bytes, unknown fields aside.
+  /// The size limit of a response message in bytes. A normal response has two bytes, plus any unknown fields.
   package static let maximumMessage = 4096
 
   /// `HealthCheckRequest` in its frame: a byte for "not compressed", four for the length, and the message.
@@ -16,7 +16,7 @@ package enum GRPCHealth {
     return message.frame
   }
 
-  /// What is wrong with a framed `HealthCheckResponse`; nil when it says that the service serves.
+  /// Returns the failure that a framed `HealthCheckResponse` indicates, or nil if its status is SERVING.
   package static func fault(in frame: [UInt8]) -> ProbeOutcome? {
     let content: ArraySlice<UInt8>
     do throws(GRPCFrameFault) {
@@ -40,7 +40,7 @@ package enum GRPCHealth {
     }
   }
 
-  /// What a gRPC status other than OK says about the service.
+  /// Returns the probe failure for a gRPC status code other than OK.
   package static func fault(ofStatus code: Int, service: String) -> ProbeOutcome {
     switch code {
     case 5: .unexpected("the server has no service \(service) (NOT_FOUND)")

@@ -1,16 +1,15 @@
-// What a gRPC probe asks: grpc.health.v1.Health/Check, the health service that gRPC servers have in common
+// The settings of a gRPC probe, which calls the standard method grpc.health.v1.Health/Check
 // (github.com/grpc/grpc/blob/master/doc/health-checking.md).
 
 import Protocols
 
-/// A question to the health service of a gRPC server.
 package struct GRPCProbe: Codable, Hashable, Sendable {
   package var target: Target
-  /// How TLS is spoken; nil for HTTP/2 without TLS ("prior knowledge").
+  /// The TLS settings, or nil for cleartext HTTP/2 ("prior knowledge").
   package var tls: TLSSettings?
   /// The `:authority` of the request; by default the endpoint.
   package var authority: String
-  /// The service asked for; empty for the server as a whole.
+  /// The name of the service to check, or empty for the server as a whole.
   package var service: String
 
   package init(target: Target, tls: TLSSettings? = nil, authority: String, service: String = "") {
@@ -20,7 +19,7 @@ package struct GRPCProbe: Codable, Hashable, Sendable {
     self.service = service
   }
 
-  /// Such as `shop.Orders at 192.0.2.1:50051 with TLS`.
+  /// A description for display, such as `shop.Orders at 192.0.2.1:50051 with TLS`.
   package var question: String {
     "\(service.isEmpty ? "" : service + " at ")\(target)\(tls == nil ? "" : " with TLS")"
   }

@@ -1,4 +1,4 @@
-// What an HTTP probe asks, and what it takes for a good answer.
+// The settings of an HTTP probe, and the rules for the headers and body of the response.
 
 import Base
 import Protocols
@@ -6,9 +6,9 @@ import Protocols
 /// An HTTP request and what counts as a good answer.
 package struct HTTPProbe: Codable, Hashable, Sendable {
   package var endpoint: Endpoint
-  /// The path of the Unix domain socket that is connected to in its place; nil when the server listens on a port.
+  /// The path of a Unix socket to connect to instead of `endpoint`, or nil to use TCP.
   package var socket: String?
-  /// How TLS is spoken; nil for plain HTTP.
+  /// The TLS settings, or nil for plain HTTP.
   package var tls: TLSSettings?
   /// The request method, such as `GET` or `HEAD`.
   package var method: String
@@ -20,7 +20,7 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
   package var expectedStatus: [ClosedRange<Int>]
   package var expectedHeaders: [HeaderRule]
   package var expectedBody: [TextRule]
-  /// The longest body that is read, in bytes; a longer one is a fault.
+  /// The size limit of the response body in bytes. A longer body fails the attempt.
   package var maximumBody: Int
   /// The role that Patroni must report in the body; nil for any other server.
   package var role: DatabaseRole?
@@ -51,10 +51,10 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
     self.maximumBody = maximumBody
   }
 
-  /// What is connected to.
+  /// The Unix socket or TCP endpoint that the probe connects to.
   package var listener: Target { socket.map { .socket(path: $0) } ?? .endpoint(endpoint) }
 
-  /// Such as `GET https://192.0.2.1:8443/health`, and by which socket.
+  /// A description for display, such as `GET https://192.0.2.1:8443/health`, followed by any Unix socket and role.
   package var target: String {
     "\(method) http\(tls == nil ? "" : "s")://\(endpoint)\(path)\(socket.map { " by unix:\($0)" } ?? "")"
       + (role.map { " as \($0.rawValue)" } ?? "")
@@ -73,9 +73,9 @@ package struct HeaderRule: Codable, Hashable, Sendable {
     case present
     case absent
     case equals(String)
-    /// Kept by an absent field too.
+    /// The header must not have this value. An absent header also satisfies the rule.
     case differs(String)
-    /// An absent field contains and matches nothing, and lacks everything.
+    /// The header's value must satisfy a text rule. An absent header fails the positive rules and passes the negative.
     case value(TextRule)
   }
 
@@ -88,7 +88,7 @@ package struct HeaderRule: Codable, Hashable, Sendable {
     self.condition = condition
   }
 
-  /// What is wrong with the field; nil when the rule is kept.
+  /// Returns an error message if the header violates the rule, or nil.
   ///
   /// - Parameter value: The field's value, several joined by commas (RFC 9110, section 5.3); nil when it is absent.
   package func fault(in value: String?) -> String? {
@@ -109,7 +109,7 @@ package struct HeaderRule: Codable, Hashable, Sendable {
 }
 
 extension String {
-  /// Whether its bytes stand somewhere in another text.
+  /// Returns whether this string is a substring of `text`, compared byte by byte.
   fileprivate func occurs(in text: String) -> Bool {
     var search = TextSearch(for: self)
     search.feed(text.utf8)

@@ -1,9 +1,9 @@
-// What one attempt asks of MySQL or MariaDB, and what the answers amount to. Each answer decides which question is
-// next.
+// The queries that one probe attempt sends to MySQL or MariaDB, and the verdict drawn from their results. Each result
+// decides which query is next.
 
 import Protocols
 
-/// The answers of one attempt.
+/// The query results collected during one probe attempt.
 struct MySQLFacts {
   enum Query: CaseIterable {
     case variables, status, readOnly, members, channels
@@ -22,7 +22,7 @@ struct MySQLFacts {
       }
     }
 
-    /// What the probe cannot know without the answer.
+    /// The information that the query provides, worded for the warning that is shown if the server refuses the query.
     var subject: String {
       switch self {
       case .variables: "whether the server belongs to a cluster"
@@ -35,7 +35,7 @@ struct MySQLFacts {
   }
 
   private let probe: MySQLProbe
-  /// Variables and status, by their names in lower case.
+  /// The server's global variables and status values, keyed by lowercase name.
   private var values: [String: String] = [:]
   private var role: DatabaseRole?
   private var time: UInt64?
@@ -47,7 +47,7 @@ struct MySQLFacts {
   private var isGalera: Bool { probe.galera != nil || values["wsrep_on"] == "ON" }
   private var isInGroup: Bool { values["group_replication_group_name"]?.isEmpty == false }
 
-  /// Whether the answers so far call for a query.
+  /// Returns whether the query must be sent, given the results so far.
   func needs(_ query: Query) -> Bool {
     guard clusterFault == nil else { return false }
     return switch query {
@@ -72,7 +72,7 @@ struct MySQLFacts {
       }
     case .readOnly:
       guard rows.count == 1, let value = rows[0].first else { return .malformed("no value for read_only") }
-      // From MariaDB 12 on it is a word, and there are several for "on".
+      // From MariaDB 12 on, `read_only` is a word, and several words mean "on".
       role = ["0", "OFF"].contains(value) ? .primary : .replica
       time = rows[0].dropFirst().first.flatMap { UInt64($0) }
     case .members: members = rows.compactMap(\.first)
@@ -86,13 +86,14 @@ struct MySQLFacts {
     return role?.verdict(expecting: probe.role) ?? .complete(fault: nil, said: galeraState ?? "")
   }
 
-  /// Nil where the server cannot serve in any role.
+  /// The server's role for the election. Nil if no role is configured or known, or if its cluster keeps it from
+  /// serving.
   var evidence: RoleEvidence? {
     guard probe.role != nil, let role, clusterFault == nil else { return nil }
     let hasManyWriters: Bool = isGalera || isInGroup && values["group_replication_single_primary_mode"] == "OFF"
-    // A restart must move the start by more than its tolerance.
+    // A very short uptime is ignored, because a restart must shift the computed start time by more than the tolerance.
     let uptime: UInt64? = values["uptime"].flatMap { UInt64($0) }.flatMap { $0 > RoleEvidence.tolerance * 2 ? $0 : nil }
-    // MariaDB's `Slave_running` is that of the unnamed connection.
+    // MariaDB's `Slave_running` covers only the unnamed replication connection; `Slaves_running` counts named ones too.
     let connections: Int = values["slaves_running"].flatMap { Int($0) } ?? 0
     var evidence = RoleEvidence(
       role: hasManyWriters ? .writer : role.evidenceRole,
@@ -103,7 +104,7 @@ struct MySQLFacts {
     return evidence
   }
 
-  /// Why the server's cluster keeps it from serving.
+  /// The reason why the Galera or Group Replication state keeps the server from serving, or nil.
   private var clusterFault: String? {
     let unreachable: Int = members.count { $0 == "UNREACHABLE" }
     if unreachable > 0, unreachable * 2 >= members.count {

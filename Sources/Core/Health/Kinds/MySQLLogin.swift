@@ -1,10 +1,9 @@
-// The login to MySQL or MariaDB. A connection that ends within it counts against the client's host, until the server
-// blocks that host (`max_connect_errors`), and a refused password does not. So a login that cannot succeed is still led
-// to its end.
+// The login to MySQL or MariaDB. The server counts aborted handshakes against the client's host and eventually blocks
+// it (`max_connect_errors`), but does not count wrong passwords. So even a login that cannot succeed is completed.
 
 import Protocols
 
-/// Answers what the server demands, from its greeting to its OK.
+/// The client side of MySQL authentication, from the server's greeting to its OK packet.
 struct MySQLLogin {
   enum Progress {
     case going(DialogueProgress)
@@ -13,25 +12,25 @@ struct MySQLLogin {
 
   private enum State {
     case ungreeted
-    /// The response waits for TLS.
+    /// The TLS handshake is in progress, and the login response is sent after it.
     case agreeing(response: MySQLPacket, MySQLChallenge)
     case proving(MySQLChallenge)
     case awaitingKey(MySQLChallenge)
-    /// There is nothing more to say for this method.
+    /// The client has sent its last packet for the current authentication method.
     case answered
   }
 
-  /// MariaDB tries an account's methods one after the other.
+  /// The limit on authentication method switches in one login. MariaDB tries an account's methods one after the other.
   private static let mostSwitches: Int = 4
-  /// Proves nothing in any method. It has the length of an Ed25519 signature, since MariaDB takes any other for a
-  /// broken handshake.
+  /// A deliberately invalid authentication response. It has the length of an Ed25519 signature, because MariaDB treats
+  /// any other length as a broken handshake.
   private static let wrongProof = [UInt8](repeating: 0, count: 64)
 
   private let probe: MySQLProbe
   private let credentials: Credentials
   private var state: State = .ungreeted
   private var switches: Int = 0
-  /// Why the login was given up, whatever the server makes of it.
+  /// The reason why the client gave up the login. It is reported instead of the server's error.
   private(set) var fault: ProbeOutcome?
 
   init(_ probe: MySQLProbe, _ credentials: Credentials) {
@@ -39,19 +38,20 @@ struct MySQLLogin {
     self.credentials = credentials
   }
 
-  /// A server that lacks the TLS that was asked for learns nothing of the password.
+  /// The password, or nil if TLS is configured and the server does not offer it, so that nothing of the password leaks.
   private var password: [UInt8]? {
     if case .tls? = fault { nil } else { credentials.password }
   }
 
-  /// Nothing on a new connection, where the server speaks first; the response once TLS is agreed.
+  /// Returns the login response after the TLS handshake, or no bytes on a new connection, where the server speaks
+  /// first.
   mutating func opening() -> [UInt8] {
     guard case .agreeing(let response, let challenge) = state else { return [] }
     state = .proving(challenge)
     return response.bytes
   }
 
-  /// Takes a packet that is no error.
+  /// Handles a packet from the server. The caller handles error packets.
   mutating func take(_ packet: MySQLPacket) -> Progress {
     if case .ungreeted = state { return .going(greeted(by: packet)) }
     if packet.payload.first == 0 { return .loggedIn }
@@ -100,12 +100,12 @@ struct MySQLLogin {
       )
   }
 
-  /// MySQL wants the password itself at the first login after its start.
+  /// Answers MySQL's request for the password itself, which comes at the first login after the server has started.
   private mutating func fullAuthentication(_ challenge: MySQLChallenge) -> [UInt8] {
     state = .answered
     guard let password else { return [0] }
     if probe.tls != nil || probe.target.isLocal { return password + [0] }
-    // Across a network, anybody could have sent the key.
+    // Across a network, an attacker could substitute the RSA key with which the password is encrypted.
     guard probe.target.isOnThisHost else { return giveUp("the server demands the password itself; add `tls: true`") }
     state = .awaitingKey(challenge)
     return [2]

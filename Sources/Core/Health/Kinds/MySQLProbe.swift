@@ -1,9 +1,9 @@
-// What a probe asks of MySQL and MariaDB. It always logs in, since the server counts a connection that ends within the
-// handshake against the host that it came from.
+// The settings of a MySQL or MariaDB probe. It always logs in, because the server counts an aborted handshake against
+// the client's host.
 
 import Protocols
 
-/// A login to a MySQL or MariaDB server, and what must be so there.
+/// The login to a MySQL or MariaDB server, and the role and Galera state that the server must have.
 package struct MySQLProbe: Codable, Hashable, Sendable {
   /// The states in which a Galera node passes, as part of the primary component.
   package enum Galera: String, Codable, Hashable, Sendable, CaseIterable {
@@ -18,13 +18,13 @@ package struct MySQLProbe: Codable, Hashable, Sendable {
   package var user: String
   /// The file with the password, read for each new connection; nil for no password.
   package var passwordFile: String?
-  /// How TLS is spoken; nil when it is not.
+  /// The TLS settings, or nil for no TLS.
   package var tls: TLSSettings?
-  /// The part that the server must play; nil when either will do.
+  /// The required replication role, or nil to accept either.
   package var role: DatabaseRole?
-  /// The state that the server must have in its Galera cluster; nil when that is not asked.
+  /// The required Galera state, or nil if none is required.
   package var galera: Galera?
-  /// Whether the session stays open between attempts.
+  /// Whether the database connection stays open between attempts.
   package var isHeld: Bool
 
   package init(

@@ -4,7 +4,6 @@
 import Base
 import Protocols
 
-/// The conversation with a MySQL or MariaDB server.
 package struct MySQLSession: Dialogue {
   private typealias Query = MySQLFacts.Query
 
@@ -14,8 +13,8 @@ package struct MySQLSession: Dialogue {
     case idle
   }
 
-  /// The server ends this session: it shuts down, an operator killed it, or it was idle. A new one shows how the server
-  /// is.
+  /// The error codes with which the server closes a connection: shutdown, KILL and idle timeout. They do not fail the
+  /// probe by themselves; a new connection shows whether the server is healthy.
   private static let endsOfSession: Set<Int> = [1053, 1927, 4031]
 
   private let probe: MySQLProbe
@@ -23,9 +22,10 @@ package struct MySQLSession: Dialogue {
   private var state: State
   private var facts: MySQLFacts
   private var optional: [Query: OptionalQuestion] = [:]
-  /// Stands in for the time of the server's start while that is too recent to tell it from a restart.
+  /// A random id of this connection. It identifies the server process while its uptime is too short to detect a
+  /// restart.
   private let session: UInt64?
-  /// The previous answer's role and instance.
+  /// The role and server instance found by the previous attempt.
   private var previous: RoleEvidence?
   package private(set) var evidence: RoleEvidence?
 
@@ -45,7 +45,7 @@ package struct MySQLSession: Dialogue {
     if case .idle = state { reader.isEmpty } else { false }
   }
 
-  /// Without it the server logs an aborted connection.
+  /// The COM_QUIT packet, without which the server logs an aborted connection. Empty during the login.
   package var closingBytes: [UInt8] {
     if case .loggingIn = state { [] } else { MySQLPacket.quit.bytes }
   }
@@ -63,7 +63,7 @@ package struct MySQLSession: Dialogue {
       switch take(next) {
       case .incomplete: continue
       case .reply(let bytes): replies += bytes
-      // Cleartext that follows may have been injected.
+      // Cleartext received just before the TLS handshake may have been injected by an attacker.
       case .startTLS where !reader.isEmpty: return .failed(.malformed("a packet out of turn"))
       case let end: return end
       }
@@ -87,8 +87,8 @@ package struct MySQLSession: Dialogue {
   private mutating func goOn(after query: Query) -> DialogueProgress {
     if let next = nextQuery(after: query) { return .reply(ask(next)) }
     (state, evidence) = (.idle, facts.evidence)
-    // One session has one server. The stand-in gives way to the start time, but not in the answer that shows a
-    // promotion.
+    // The server cannot restart during one connection, so its instance id is kept. The connection's random id is
+    // replaced by the start time once that is known, but not along with a role change, which would hide a promotion.
     let keepsInstance: Bool = previous.map { $0.instance != session || $0.role != evidence?.role } ?? false
     let instance: UInt64? = keepsInstance ? previous?.instance : evidence?.instance ?? session
     evidence?.instance = instance
@@ -123,7 +123,7 @@ package struct MySQLSession: Dialogue {
         return progress
       }
       let query: [UInt8] = begin()
-      // A later method of the account may have let it in, but nothing stands in for TLS.
+      // A login that was given up may still succeed by another of the account's methods, but missing TLS always fails.
       if let fault = login.fault, case .tls = fault { return .failed(fault) }
       return .reply(query)
     case .querying(let query, var result):

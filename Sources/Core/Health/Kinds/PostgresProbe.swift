@@ -1,11 +1,10 @@
-// What a probe asks of PostgreSQL: to begin a session. Whatever the server then demands, it serves: before it asks who
-// is there, it says whether it takes connections at all. Its role, and whether a connection slot is free for a user, it
-// says only after the login (PostgresSession). The SQLSTATE codes are in the appendix "PostgreSQL Error Codes" of its
-// manual.
+// The PostgreSQL probe sends a startup message. Any authentication request counts as healthy, because the server first
+// checks whether it accepts connections at all. Its role, and whether a connection slot is free for the user, show only
+// after a login (PostgresSession). The SQLSTATE codes are in the appendix "PostgreSQL Error Codes" of its manual.
 
 import Protocols
 
-/// The beginning of a session.
+/// The settings of a PostgreSQL probe.
 package struct PostgresProbe: Codable, Hashable, Sendable {
   package var target: Target
   package var user: String
@@ -13,11 +12,11 @@ package struct PostgresProbe: Codable, Hashable, Sendable {
   package var database: String?
   /// The file with the password, read for each new connection; nil for no password.
   package var passwordFile: String?
-  /// How TLS is spoken; nil when it is not.
+  /// The TLS settings, or nil for no TLS.
   package var tls: TLSSettings?
-  /// The part that the server must play; nil when either will do.
+  /// The required replication role, or nil to accept either.
   package var role: DatabaseRole?
-  /// Whether the session of a probe that logs in stays open between attempts.
+  /// Whether the database connection stays open between attempts, if the probe logs in.
   package var isHeld: Bool
 
   package init(
@@ -38,7 +37,7 @@ package struct PostgresProbe: Codable, Hashable, Sendable {
     self.isHeld = isHeld
   }
 
-  /// Whether the server must let the probe in, rather than only answer.
+  /// Whether the probe must log in successfully. Otherwise a reply to the startup message is enough.
   package var logsIn: Bool { passwordFile != nil || role != nil }
 
   var startup: [UInt8] {
@@ -64,7 +63,7 @@ package struct PostgresDialogue: Dialogue {
     case nil, .row, .ready: return .incomplete
     case .malformed(let bytes): return .complete(fault: .malformed("not PostgreSQL"), said: ReceivedText.shown(bytes))
     case .authentication(.ok):
-      // It lets us in as we are, so we take leave: Terminate.
+      // The server accepted the login without a password, so the connection must end with a Terminate message.
       closingBytes = PostgresRequest.terminate
       return .complete(fault: nil, said: "accepts the connection without authentication")
     case .authentication: return .complete(fault: nil, said: "requests authentication")
@@ -72,7 +71,7 @@ package struct PostgresDialogue: Dialogue {
     }
   }
 
-  /// Only an error that says something about the service is a fault: an authentication error shows that it responds.
+  /// Returns the result for an error response. An authentication error passes, because it shows that the server works.
   static func verdict(onError code: String, _ text: String) -> DialogueProgress {
     let message = ReceivedText.shown(text)
     let said = "\(ReceivedText.shown(code)) \(message)"
@@ -87,7 +86,7 @@ package struct PostgresDialogue: Dialogue {
   }
 }
 
-/// Asks a PostgreSQL server for TLS, and then holds another dialogue.
+/// Negotiates TLS with a PostgreSQL server, and then runs the inner dialogue over the encrypted connection.
 package struct PostgresOverTLS<Inner: Dialogue>: Dialogue {
   private var inner: Inner
   private var isAgreed: Bool = false
@@ -106,7 +105,7 @@ package struct PostgresOverTLS<Inner: Dialogue>: Dialogue {
     if isAgreed { return inner.hear(bytes) }
     switch bytes.first {
     case nil: return .incomplete
-    // Cleartext that follows may have been injected.
+    // The `S` must arrive alone, because cleartext after it may have been injected by an attacker.
     case UInt8(ascii: "S") where bytes.count == 1:
       isAgreed = true
       return .startTLS(after: [])

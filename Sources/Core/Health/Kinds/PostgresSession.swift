@@ -1,25 +1,26 @@
-// A login to PostgreSQL, and then its role in each attempt. Every release answers `pg_is_in_recovery()`, and for every
-// user. The evidence of a promotion is a query of its own, since it needs release 10, and functions whose use can be
+// Logs in to PostgreSQL and queries its role in each attempt. Every release answers `pg_is_in_recovery()` for every
+// user. The evidence of a promotion has a separate query, because it needs release 10 and functions that can be
 // revoked.
 
 import Base
 import Protocols
 
-/// The conversation with a PostgreSQL server that must let the probe in.
+/// The exchange with a PostgreSQL server for a probe that logs in.
 package struct PostgresSession: Dialogue {
   private enum State {
     case loggingIn(PostgresLogin)
     /// Logged in, and the server is not ready for a query yet.
     case starting
     case querying(found: DatabaseRole?)
-    /// The row is nil until it has come, and if the server refuses it.
+    /// The query for promotion evidence was sent. `row` is nil until the result arrives, or if the server refuses the
+    /// query.
     case askingEvidence(DatabaseRole, row: [UInt8]?)
     case idle
   }
 
   private static let query: [UInt8] = PostgresRequest.query("SELECT pg_catalog.pg_is_in_recovery()")
-  /// The server ends this session: by an operator's command, for a restart, or because it was idle. A new one shows how
-  /// the server is.
+  /// The SQLSTATE codes with which the server closes a connection: operator command, restart and idle timeout. They do
+  /// not fail the probe by themselves; a new connection shows whether the server is healthy.
   private static let endsOfSession: Set<String> = ["57P01", "57P02", "57P05"]
   private static let cannotConnectNow: String = "57P03"
 
@@ -27,7 +28,7 @@ package struct PostgresSession: Dialogue {
   private var reader = PostgresReader()
   private var state: State
   private var history = OptionalQuestion()
-  /// The time of the server's start, or a stand-in until that is known: one session has one server.
+  /// Identifies the running server: a hash of its start time, or a random id of this connection until that is known.
   private var instance: UInt64?
   package private(set) var evidence: RoleEvidence?
 
@@ -45,7 +46,7 @@ package struct PostgresSession: Dialogue {
     if case .idle = state { reader.isEmpty } else { false }
   }
 
-  /// In place of a password, the server would log it as a violation of the protocol.
+  /// The Terminate message. Empty during the login, where the server would log it as a protocol violation.
   package var closingBytes: [UInt8] {
     if case .loggingIn = state { [] } else { PostgresRequest.terminate }
   }
@@ -96,8 +97,8 @@ package struct PostgresSession: Dialogue {
     return .incomplete
   }
 
-  /// One column of words: the server's start, then a primary's system and timeline, or how many WAL receivers a replica
-  /// has.
+  /// Returns SQL that yields one space-separated string: the server's start time, then a primary's system identifier
+  /// and timeline, or a replica's number of WAL receivers.
   private static func evidenceQuery(for role: DatabaseRole) -> String {
     let facts: String =
       role == .primary
@@ -125,13 +126,13 @@ package struct PostgresSession: Dialogue {
   private func verdict(onError code: String, _ text: String) -> DialogueProgress {
     if Self.endsOfSession.contains(code) { return .incomplete }
     if code.hasPrefix("28") { return .failed(.loginFailed(because: text)) }
-    // A server that starts or stops says as clearly as a replica that it is not the one.
+    // A server that is starting or stopping is certainly not in the required role, so this counts as a wrong role.
     if code == Self.cannotConnectNow, probe.role != nil { return .failed(.wrongRole(ReceivedText.shown(text))) }
     return PostgresDialogue.verdict(onError: code, text)
   }
 }
 
-/// Answers what the server demands, up to its AuthenticationOk.
+/// The client side of PostgreSQL authentication, up to the server's AuthenticationOk.
 private struct PostgresLogin {
   private enum State {
     case unasked
@@ -141,7 +142,7 @@ private struct PostgresLogin {
 
   private let user: String
   private let credentials: Credentials
-  /// Whether the password, or a hash that is as good as the password, reaches only the server.
+  /// Whether the connection is local or uses verified TLS, so that the password or its MD5 hash may be sent.
   private let isPrivate: Bool
   private var state: State = .unasked
 

@@ -13,7 +13,7 @@ struct RedisInfo {
 
   // MARK: The section `replication`
 
-  /// A replica calls itself `slave`.
+  /// The server's replication role. Redis reports a replica as `slave`.
   var role: RedisProbe.Role? {
     switch fields["role"] {
     case "master": .master
@@ -24,12 +24,12 @@ struct RedisInfo {
 
   var replicationID: String? { fields["master_replid"] }
 
-  /// The id before the last change of role. A primary that restarts from a dump has one too.
+  /// The replication id before the last role change. A primary that restarts from a dump has one too.
   private var formerID: String? { fields["master_replid2"].flatMap { $0.allSatisfy { $0 == "0" } ? nil : $0 } }
 
   private var isLinkUp: Bool { fields["master_link_status"] == "up" }
 
-  /// Whether this replica has yet to reach a primary. Before 6.2, the link then counts as down since 1970.
+  /// Whether this replica has never connected to a primary. Redis before 6.2 then reports the link as down since 1970.
   var hasNeverConnected: Bool {
     guard role == .replica, !isLinkUp, let seconds = number("master_link_down_since_seconds") else { return false }
     return seconds < 0 || seconds > 1_000_000_000
@@ -37,26 +37,28 @@ struct RedisInfo {
 
   // MARK: All sections
 
-  /// Whether the server holds keys that it got as a replica: a dump restores the offset, and an append-only file does
-  /// not.
+  /// Whether the server holds keys from replication. A restart from a dump restores the replication offset, but a
+  /// restart from an append-only file does not, so with AOF any keys count.
   var hasReplicatedData: Bool {
     let hasKeys: Bool = fields.contains { $0.key.hasPrefix("db") && $0.value.hasPrefix("keys=") }
     return hasKeys && (number("slave_repl_offset") ?? 0 > 1 || fields["aof_enabled"] == "1")
   }
 
-  /// Whether `formerID` comes from a promotion. From 7.0 on a restart sets it too, but then no byte has been
-  /// replicated.
+  /// Whether `formerID` comes from a promotion. From Redis 7.0 on, a restart also sets that id, but the count of bytes
+  /// received by replication is then 0.
   private var hasReplicated: Bool {
     if let bytes = number("total_net_repl_input_bytes") { return bytes > 0 }
     return fields["redis_version"].flatMap { Int($0.prefix { $0 != "." }) }.map { $0 < 7 } ?? false
   }
 
-  /// - Parameter details: All sections, as they were at any time in this role and under this id; nil if the server
-  ///   refuses them.
+  /// Returns the server's role, instance and replication history, or nil if it reports no role.
+  ///
+  /// - Parameter details: The full `INFO`, read at any time since the role or replication id last changed, or nil if
+  ///   the server refuses it.
   func evidence(with details: RedisInfo?) -> RoleEvidence? {
     guard let role else { return nil }
     let origin: String? = role == .master && details?.hasReplicated == true ? formerID : nil
-    // To give the role to a replica without data is no promotion.
+    // A replica without data gets no instance id, so that making it primary does not count as a promotion.
     let isEmpty: Bool = hasNeverConnected && details?.hasReplicatedData != true
     return RoleEvidence(
       role: role == .master ? .primary : .replica,

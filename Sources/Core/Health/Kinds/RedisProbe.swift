@@ -1,14 +1,13 @@
-// What a probe asks of Redis and of those that speak its protocol: PING, and perhaps which part it plays.
+// The probe for Redis and compatible servers sends PING, and optionally queries the replication role.
 //
-// All commands of one question go out together and their replies come in that order, so there is nothing to wait for
-// in between. The whole `INFO` follows only when the role or the replication id is new. Only the replies that these
-// commands have are read: lines, and one text of known length
+// The commands of one attempt are pipelined. The full `INFO` follows only when the role or the replication id is new.
+// Only the reply types of these commands are parsed: single lines and bulk strings
 // (https://redis.io/docs/latest/develop/reference/protocol-spec/).
 
 import Protocols
 
 package struct RedisProbe: Codable, Hashable, Sendable {
-  /// The part that a server plays in its replication.
+  /// A Redis server's replication role.
   package enum Role: String, Codable, Hashable, Sendable, CaseIterable {
     case master
     case replica
@@ -19,9 +18,9 @@ package struct RedisProbe: Codable, Hashable, Sendable {
   package var user: String?
   /// The file with the password, read for each new connection; nil for no login.
   package var passwordFile: String?
-  /// The part that the server must play; nil when either will do.
+  /// The required replication role, or nil to accept either.
   package var role: Role?
-  /// How TLS is spoken; nil when it is not.
+  /// The TLS settings, or nil for no TLS.
   package var tls: TLSSettings?
 
   package init(
@@ -49,14 +48,14 @@ package struct RedisDialogue: Dialogue {
   private var said = ""
   /// The answer to `INFO replication` in this attempt.
   private var replication: RedisInfo?
-  /// The whole `INFO`, and the answer that called for it.
+  /// The cached full `INFO` (nil if refused), and the `INFO replication` reply that caused it to be requested.
   private var details: (info: RedisInfo?, after: RedisInfo)?
   package private(set) var warning: String?
   package private(set) var faultSoFar: ProbeOutcome?
-  /// A login that failed is not tried again on the same connection: the password is read for a new one.
+  /// False after a failed login, because only a new connection reads the password file again.
   package private(set) var canGoOn = true
 
-  /// - Parameter password: Given to the server once, at the beginning; nil for no login.
+  /// - Parameter password: Sent with AUTH before the first request, or nil for no login.
   package init(user: String? = nil, password: [UInt8]? = nil, role: RedisProbe.Role? = nil) {
     self.role = role
     login = password.map { [Array("AUTH".utf8)] + (user.map { [Array($0.utf8)] } ?? []) + [$0] }
@@ -144,7 +143,7 @@ package struct RedisDialogue: Dialogue {
     return isUnusable ? .unexpected("the replica has never synchronised with its primary") : nil
   }
 
-  /// An error reply in words: its first word says which one it is.
+  /// Translates a Redis error reply, identified by its first word, into a readable failure.
   private static func outcome(ofError text: String) -> ProbeOutcome {
     switch text.prefix(while: { $0 != " " }) {
     case "LOADING": .unexpected("the server is loading its data")

@@ -1,9 +1,9 @@
-// What a database says about its role beyond "primary" or "replica". From it the election tells a promotion from a
-// restart, and the later of two promotions from the earlier.
+// Details of a database's replication state. The election uses them to distinguish a promotion from a restart, and to
+// decide which of two promotions is the later one.
 
 import Base
 
-/// One answer of a database server.
+/// The role, process identity and promotion history that a database server reported in one probe attempt.
 package struct RoleEvidence: Hashable, Codable, Sendable {
   package enum Role: String, Hashable, Codable, Sendable {
     case primary, replica
@@ -13,12 +13,12 @@ package struct RoleEvidence: Hashable, Codable, Sendable {
 
   /// The server's own record of promotions.
   package enum History: Hashable, Codable, Sendable {
-    /// PostgreSQL's. Timelines compare only within one database system.
+    /// PostgreSQL's timeline. Timelines are comparable only if their database system identifiers are equal.
     case timeline(UInt32, system: UInt64)
-    /// Redis'. `promotedFrom` is the id under which this running server was a replica.
+    /// Redis' replication id. `promotedFrom` is the id under which this running server was a replica.
     case replicationID(UInt64, promotedFrom: UInt64?)
 
-    /// Whether a promotion lies between another history and this one.
+    /// Returns whether this history results from a promotion that happened after `other`.
     package func isLater(than other: History) -> Bool {
       switch (self, other) {
       case (.timeline(let own, let system), .timeline(let theirs, let otherSystem)):
@@ -28,7 +28,7 @@ package struct RoleEvidence: Hashable, Codable, Sendable {
       }
     }
 
-    /// Whether both servers are on the same branch, as a replica and its primary are.
+    /// Returns whether both servers have the same timeline or replication id, as a replica and its primary do.
     package func isSameBranch(as other: History) -> Bool {
       guard case (.replicationID(let own, _), .replicationID(let theirs, _)) = (self, other) else {
         return self == other
@@ -38,12 +38,12 @@ package struct RoleEvidence: Hashable, Codable, Sendable {
   }
 
   package var role: Role
-  /// Tells one run of the server from the next: a hash, or the second of its start.
+  /// Identifies one run of the server process, to detect restarts: a hash, or the start time in seconds.
   package var instance: UInt64?
   package var history: History?
   /// Whether a replica is connected to its source.
   package var isReplicating: Bool
-  /// Whether it replicates on top of writes of its own, as MySQL does. The others discard theirs.
+  /// Whether the server keeps its own writes when it becomes a replica, as MySQL does. Other databases discard them.
   package var keepsOwnWrites = false
 
   package init(role: Role, instance: UInt64? = nil, history: History? = nil, isReplicating: Bool = false) {
@@ -58,11 +58,12 @@ package struct RoleEvidence: Hashable, Codable, Sendable {
     guard case (.replicationID(_, let origin?)?, .replicationID(_, let former)?) = (history, earlier.history) else {
       return false
     }
-    // An answer without `instance` had no word on the origin either.
+    // An earlier result without `instance` lacked `promotedFrom` too, so a difference from it proves no promotion.
     return origin != former && (earlier.role == .replica || earlier.instance != nil)
   }
 
-  /// MySQL's start is the difference of two answers in whole seconds, and so may vary by this much.
+  /// The seconds by which two readings of one server's start time may differ. MySQL's start time is computed from its
+  /// clock and its uptime, both in whole seconds.
   static let tolerance: UInt64 = 2
 
   package func isSameInstance(as other: RoleEvidence) -> Bool {
@@ -70,19 +71,19 @@ package struct RoleEvidence: Hashable, Codable, Sendable {
     return max(instance, former) - min(instance, former) <= Self.tolerance
   }
 
-  /// A server's text as a number for `instance` and `history`.
+  /// Hashes an identifier that the server reported into a number for `instance` or `history`.
   package static func hash(_ text: some StringProtocol) -> UInt64 { fnv1a(Array(text.utf8)) }
 }
 
-/// A question that the probe's login may have no right to ask. A refusal is a warning, and fills the server's log, so
-/// the question is then left out for a while.
+/// Tracks a query for which the probe's database user may lack the privilege. A refusal causes only a warning, and the
+/// query is then skipped for a while so that refusals do not fill the server's log.
 struct OptionalQuestion {
   private(set) var warning: String?
   private var pause = 0
 
   private static let attemptsAfterRefusal = 200
 
-  /// Whether to ask in this attempt.
+  /// Returns whether to send the query in this attempt, and counts down the pause after a refusal.
   mutating func isDue() -> Bool {
     guard pause > 0 else { return true }
     pause -= 1

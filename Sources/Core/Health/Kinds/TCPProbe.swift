@@ -1,13 +1,13 @@
-// What a TCP probe asks: a handshake, and perhaps some text for a text.
+// The TCP probe connects, and optionally sends text and checks the reply.
 
 import Protocols
 
-/// A handshake, with what may be said after it.
+/// The settings of a TCP probe.
 package struct TCPProbe: Codable, Hashable, Sendable {
   package var target: Target
-  /// What is said and expected after the handshake; nil when the handshake is all.
+  /// The data to send and expect after connecting, or nil if the probe only connects.
   package var exchange: Exchange?
-  /// Whether the connection of each attempt is kept until the next one's, so that its end is noticed at once.
+  /// Whether each connection stays open until the next attempt has connected, so that a crash is noticed at once.
   package var isHeld: Bool
 
   package init(target: Target, exchange: Exchange? = nil, isHeld: Bool = false) {
@@ -17,11 +17,11 @@ package struct TCPProbe: Codable, Hashable, Sendable {
   }
 }
 
-/// Something to say, and something to hear.
+/// The bytes that a TCP or UDP probe sends, and the rules for the reply.
 package struct Exchange: Codable, Hashable, Sendable {
-  /// What is sent; empty where the service speaks first.
+  /// The request. Empty if the server speaks first.
   package var send: [UInt8]
-  /// What must be true of the answer; empty when any will do.
+  /// The rules that the reply must satisfy. Without rules, any reply is accepted.
   package var expect: [TextRule]
 
   package init(send: [UInt8] = [], expect: [TextRule] = []) {
@@ -30,8 +30,8 @@ package struct Exchange: Codable, Hashable, Sendable {
   }
 }
 
-/// An exchange over a stream. The answer has no known end, so it is read until all that is expected was in it, and not
-/// a byte further: how the network cuts it makes no difference.
+/// Sends a request and checks the reply on a stream. The reply has no known end, so reading stops at the exact byte
+/// that satisfies all rules. That makes the result independent of TCP segmentation.
 package struct ExchangeDialogue: Dialogue {
   private let exchange: Exchange
   private var check: BodyCheck
@@ -60,7 +60,7 @@ package struct ExchangeDialogue: Dialogue {
     .complete(fault: check.isKept ? nil : faultSoFar ?? .closed, said: said)
   }
 
-  /// As long as it goes on, what came is not what is expected.
+  /// A reply that has begun but is still being read has not matched yet, so it counts as unexpected if nothing follows.
   package var faultSoFar: ProbeOutcome? { beginning.isEmpty ? nil : .unexpected(said) }
 
   private var said: String { ReceivedText.shown(beginning) }

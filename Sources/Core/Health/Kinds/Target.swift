@@ -1,10 +1,7 @@
-// Where a service listens: on a port of an address, or on a socket in the file system.
-
 import Base
 
-/// What a stream probe connects to.
+/// The TCP endpoint or Unix socket that a probe connects to.
 package enum Target: Codable, Hashable, Sendable {
-  /// A TCP port.
   case endpoint(Endpoint)
   /// The path of a Unix domain socket, absolute, at most `longestPath` bytes (unix(7)).
   case socket(path: String)
@@ -12,17 +9,17 @@ package enum Target: Codable, Hashable, Sendable {
   /// The longest path that fits into `sockaddr_un`, in bytes, without the zero at its end.
   package static let longestPath = 107
 
-  /// Whether it is a socket in the file system.
+  /// Whether the target is a Unix socket.
   package var isLocal: Bool {
     if case .socket = self { true } else { false }
   }
 
-  /// The port; nil for a socket in the file system.
+  /// The IP address and port, or nil for a Unix socket.
   package var endpoint: Endpoint? {
     if case .endpoint(let endpoint) = self { endpoint } else { nil }
   }
 
-  /// Where it is, without the port.
+  /// The IP address without the port, or `unix:PATH` for a Unix socket.
   package var host: String {
     switch self {
     case .endpoint(let endpoint): "\(endpoint.address)"

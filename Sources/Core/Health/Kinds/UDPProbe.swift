@@ -2,10 +2,10 @@
 
 import Base
 
-/// A datagram, and what the one that comes back must be.
+/// The datagram that a UDP probe sends, and the rules for the reply.
 package struct UDPProbe: Codable, Hashable, Sendable {
   package var endpoint: Endpoint
-  /// What is said and expected; there is always something to send.
+  /// The request, which is never empty, and the rules for the reply.
   package var exchange: Exchange
 
   package init(endpoint: Endpoint, exchange: Exchange) {

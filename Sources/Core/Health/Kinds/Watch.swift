@@ -1,23 +1,22 @@
-// What a probe can watch instead of asking a service: keepalived's trackers, as kinds of the one map of probes.
+// Probes that watch the state of the host instead of contacting a service, like keepalived's trackers.
 //
-// A watching probe has the schedule, the counts and the consequence of any other. Only the source of its results
-// differs: the kernel tells of an exit, a lost carrier or a renamed file at once, and the interval is there to look
-// again at what cannot be told.
+// They have the same schedule, `rise`, `fall` and consequence as other probes. The kernel reports a process exit, a
+// lost carrier or a renamed file at once; polling at the interval covers whatever has no such notification.
 
 import Base
 
 package enum Watch: Codable, Hashable, Sendable {
   case process(ProcessWatch)
   case interface(InterfaceWatch)
-  /// Neighbours or routers that must be within reach.
+  /// Neighbours or routers that must be reachable.
   case gateway(GatewayWatch)
   /// A file that must exist or not, or whose number is added to the priority.
   case file(FileWatch)
-  /// A file system that must have room, and take writes.
+  /// A file system that must have free space or be writable.
   case disk(DiskWatch)
   case listener(ListenerWatch)
 
-  /// The key that asks for this kind in the configuration.
+  /// The configuration key of this kind of probe.
   package var word: String {
     switch self {
     case .process: "process"
@@ -29,7 +28,7 @@ package enum Watch: Codable, Hashable, Sendable {
     }
   }
 
-  /// What is watched, for people.
+  /// A description of the watched object, for display.
   package var target: String {
     switch self {
     case .process(let watch): watch.description
@@ -41,7 +40,7 @@ package enum Watch: Codable, Hashable, Sendable {
     }
   }
 
-  /// Whether its end is told at once, and not only found at the next attempt.
+  /// Whether the kernel reports a failure at once, so that it is noticed before the next attempt.
   package var noticesEnd: Bool {
     switch self {
     case .process, .interface, .file: true
@@ -52,20 +51,20 @@ package enum Watch: Codable, Hashable, Sendable {
 
 /// Processes that must run.
 package struct ProcessWatch: Codable, Hashable, Sendable, CustomStringConvertible {
-  /// How they are found.
+  /// How the watched processes are identified.
   package enum Source: Codable, Hashable, Sendable {
-    /// The file holds the number of the one process; if there is a name, the process must have it, which guards
-    /// against an old file and a number that was given out again.
+    /// A PID file. If `name` is set, the process must have that name, which guards against a stale file and a reused
+    /// PID.
     case pidFile(String, name: String?)
-    /// At least so many processes have this name.
+    /// At least `minimum` processes must have this name.
     case name(String, minimum: Int)
   }
 
   package var source: Source
-  /// How long processes may be missing before that counts: the time in which another one may take a place.
+  /// How long a process may be missing before the probe fails, which gives a replacement time to start.
   package var debounce: Duration
 
-  /// Whether names of processes have to be read.
+  /// Whether the probe must read process names from /proc.
   package var needsName: Bool { if case .pidFile(_, name: nil) = source { false } else { true } }
 
   package init(_ source: Source, debounce: Duration = .zero) {
@@ -84,7 +83,7 @@ package struct ProcessWatch: Codable, Hashable, Sendable, CustomStringConvertibl
 /// An interface that must have a carrier.
 package struct InterfaceWatch: Codable, Hashable, Sendable {
   package var name: String
-  /// How long a change must last before it counts.
+  /// How long a carrier change must last before it affects the verdict.
   package var debounce: Duration
 
   package init(name: String, debounce: Duration) {
@@ -93,9 +92,9 @@ package struct InterfaceWatch: Codable, Hashable, Sendable {
   }
 }
 
-/// Neighbours or routers of which some must be within reach.
+/// Neighbours or routers of which a minimum number must be reachable.
 package struct GatewayWatch: Codable, Hashable, Sendable, CustomStringConvertible {
-  /// How reach is tested.
+  /// The protocol that tests reachability.
   package enum Method: String, Codable, Hashable, Sendable, CaseIterable {
     /// ARP for IPv4, neighbour discovery for IPv6: hardly any host refuses to answer.
     case arp
@@ -103,13 +102,13 @@ package struct GatewayWatch: Codable, Hashable, Sendable, CustomStringConvertibl
     case icmp
   }
 
-  /// Their addresses, each once.
+  /// The gateways' addresses, without duplicates.
   package var targets: [IPAddress]
-  /// How many of them must answer; 1 up to their number.
+  /// How many targets must answer, from 1 to the number of targets.
   package var atLeast: Int
-  /// How reach is tested; nil for ARP where the target is on the link, ICMP where it is behind a router.
+  /// The protocol to use. Nil selects ARP for a target on the link, and ICMP for a target behind a router.
   package var method: Method?
-  /// The interface to ask through; nil for the one that the routing table says.
+  /// The interface to send through, or nil to follow the routing table.
   package var interface: String?
 
   package init(targets: [IPAddress], atLeast: Int, method: Method?, interface: String?) {
@@ -125,14 +124,14 @@ package struct GatewayWatch: Codable, Hashable, Sendable, CustomStringConvertibl
   }
 }
 
-/// A file that says something by what it holds, or by being there.
+/// A file whose existence decides the verdict, or whose content adjusts the priority.
 package struct FileWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   package enum Rule: Codable, Hashable, Sendable {
-    /// Its number, −254 to 254, is added to the priority; a file that is absent adds nothing.
+    /// The number in the file, −254 to 254, is added to the priority. A missing file adds nothing.
     case weight
-    /// Passes while it exists.
+    /// The probe passes while the file exists.
     case exists
-    /// Passes while it does not exist.
+    /// The probe passes while the file does not exist.
     case isAbsent
   }
 
@@ -153,9 +152,9 @@ package struct FileWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-/// A file system that must have room, and take writes.
+/// A file system that must have free space or be writable.
 package struct DiskWatch: Codable, Hashable, Sendable, CustomStringConvertible {
-  /// How much room there must be for ordinary users.
+  /// The minimum free space available to unprivileged users.
   package enum Room: Codable, Hashable, Sendable {
     /// This share of the file system, 1 to 99 percent.
     case percent(Int)
@@ -166,7 +165,7 @@ package struct DiskWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   package var path: String
   /// How much must be free; nil when that does not matter.
   package var free: Room?
-  /// Whether the file system must take writes.
+  /// Whether the probe fails if the file system is read-only.
   package var isWritable: Bool
 
   package init(path: String, free: Room?, isWritable: Bool) {
@@ -181,7 +180,7 @@ package struct DiskWatch: Codable, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension DiskWatch.Room: CustomStringConvertible {
-  /// `5 %`, `2 GiB`
+  /// For example `5 %` or `2 GiB`.
   package var description: String {
     switch self {
     case .percent(let percent): "\(percent) %"
@@ -189,7 +188,7 @@ extension DiskWatch.Room: CustomStringConvertible {
     }
   }
 
-  /// A number of bytes in the largest binary unit of which it has at least one, rounded down.
+  /// Formats a byte count in the largest binary unit that fits, rounded down.
   package static func text(_ bytes: UInt64) -> String {
     let units = ["bytes", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"]
     let magnitude = bytes < 1024 ? 0 : (63 - bytes.leadingZeroBitCount) / 10
@@ -204,7 +203,7 @@ package struct ListenerWatch: Codable, Hashable, Sendable, CustomStringConvertib
     case udp
   }
 
-  /// The address that must be served; nil for any but a loopback one.
+  /// The local address on which the port must be open, or nil for any address except loopback.
   package var address: IPAddress?
   /// The port, 1 to 65535.
   package var port: UInt16
@@ -216,7 +215,7 @@ package struct ListenerWatch: Codable, Hashable, Sendable, CustomStringConvertib
     self.transport = transport
   }
 
-  /// `443/tcp`, `192.0.2.1:53/udp`
+  /// For example `443/tcp` or `192.0.2.1:53/udp`.
   package var description: String {
     (address.map { "\(Endpoint(address: $0, port: port))" } ?? "\(port)") + "/\(transport.rawValue)"
   }
