@@ -5,12 +5,12 @@
 
 import NIOCore
 
-/// The turns of all probes. Lives on one event loop.
+/// A counting semaphore for probe attempts. Confined to one event loop.
 final class ConcurrencyLimiter {
-  /// How many may be under way.
+  /// The maximum number of concurrent attempts.
   private(set) var limit: Int
   private(set) var underWay = 0
-  /// How often an attempt had to wait.
+  /// The total number of attempts that had to be queued.
   private(set) var heldBack = 0
   private var isAdmitting = false
   private var queue = CircularBuffer<(who: ObjectIdentifier, begin: () -> Void)>()
@@ -21,7 +21,7 @@ final class ConcurrencyLimiter {
 
   var waiting: Int { queue.count }
 
-  /// Changes the limit; turns under way are not taken back.
+  /// Changes the limit. Running attempts are not cancelled.
   func setLimit(_ limit: Int) {
     self.limit = limit
     admit()
@@ -37,19 +37,19 @@ final class ConcurrencyLimiter {
     queue.append((ObjectIdentifier(who), begin))
   }
 
-  /// Gives back a turn that was begun.
+  /// Releases the slot of a finished attempt, and starts the next queued attempt.
   func finish() {
     underWay -= 1
     admit()
   }
 
-  /// Leaves the queue.
+  /// Removes the caller's request from the queue.
   func withdraw(_ who: AnyObject) {
     queue.removeAll { $0.who == ObjectIdentifier(who) }
   }
 
   private func admit() {
-    // A turn may end before `begin` returns; the loop below sees it.
+    // An attempt may finish inside `begin` and re-enter this function. The outer call's loop then uses the freed slot.
     guard !isAdmitting else { return }
     isAdmitting = true
     defer { isAdmitting = false }

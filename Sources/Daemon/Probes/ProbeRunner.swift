@@ -1,7 +1,7 @@
-// Runs all probes of all groups, on a thread of its own, so that a slow or hostile service never delays a heartbeat.
+// Runs the probes of all groups on a dedicated thread, so that a slow or hostile service never delays a heartbeat.
 //
-// The runner only asks and reports; what the answers mean is judged elsewhere (Health). Everything below it lives on
-// its one event loop and needs no locks.
+// The runner only makes attempts and reports results; the Health module turns them into verdicts. All objects that the
+// runner owns are confined to its event loop and need no locks.
 
 import Base
 import Etcd
@@ -10,14 +10,14 @@ import NIOCore
 import NIOPosix
 import System
 
-/// Which probe of which group; stays the same when a reload moves either to another position.
+/// Identifies a running probe by names, which stay the same when a reload reorders groups or probes.
 package struct ProbeKey: Hashable, Sendable, CustomStringConvertible {
   package let group: String
   /// The probe's name, unique within the group.
   package let probe: String
-  /// The node whose service is asked; nil for the one of this node.
+  /// The peer whose service is probed, or nil for the local service.
   package let node: String?
-  /// The server that is asked, of the virtual service with this name; nil for a probe of the group.
+  /// The real server that is probed, in which case `probe` names its virtual service. Nil for a probe of the group.
   package let server: Endpoint?
 
   package init(group: String, probe: String, node: String? = nil, server: Endpoint? = nil) {
@@ -27,17 +27,16 @@ package struct ProbeKey: Hashable, Sendable, CustomStringConvertible {
     self.server = server
   }
 
-  /// `group/probe`, `group/probe on beta`, `group/service on 10.0.0.11:80`
+  /// For example `group/probe`, `group/probe on beta` or `group/service on 10.0.0.11:80`.
   package var description: String {
     "\(group)/\(probe)" + ((node ?? server?.description).map { " on \($0)" } ?? "")
   }
 }
 
-/// The probes under way. `stop` must be called before the last reference goes.
+/// Runs all probes on its own thread. `stop` must be called before the last reference is released.
 package final class ProbeRunner: Sendable {
   package typealias Finished = (key: ProbeKey, result: ProbeResult)
-  /// Takes the attempts that have finished by now, in order, on the runner's thread: it must not block, and hands them
-  /// to its own thread.
+  /// Receives a batch of finished attempts, in order. It is called on the runner's thread and must not block.
   package typealias Report = @Sendable ([Finished]) -> Void
 
   private let group: MultiThreadedEventLoopGroup
@@ -49,14 +48,14 @@ package final class ProbeRunner: Sendable {
   private let luck: @Sendable () -> Double
   private let results: NIOLoopBoundBox<ResultBatch>
 
-  /// Starts the thread, with nothing to probe yet. A thread inherits the scheduling policy of the one that makes it,
-  /// so make the runner before the heartbeat thread gets a real-time one.
+  /// Starts the thread, with no probes yet. A thread inherits its creator's scheduling policy, so create the runner
+  /// before the heartbeat thread switches to a real-time policy.
   ///
   /// - Parameters:
-  ///   - watching: Makes the clients of probes that watch.
-  ///   - prober: Starts the process that speaks with services; nil to do that in this one.
-  ///   - luck: Gives chance from 0 to 1, so that probes started together spread out.
-  ///   - report: Takes the results.
+  ///   - watching: Creates the clients of probes that watch the host.
+  ///   - prober: Starts the prober process, or nil to contact services from this process.
+  ///   - luck: Returns a random number from 0 to 1, so that probes started together spread out.
+  ///   - report: Receives the results.
   package init(
     watching: @escaping WatchClients,
     prober start: (@Sendable () throws(Errno) -> StartedProber)? = nil,
@@ -83,13 +82,14 @@ package final class ProbeRunner: Sendable {
   package struct Load: Hashable, Sendable {
     /// How many attempts are under way.
     package let underWay: Int
-    /// How many attempts wait for their turn.
+    /// The number of attempts queued behind the concurrency limit.
     package let waiting: Int
-    /// How many attempts had to wait so far.
+    /// The total number of attempts that have had to be queued.
     package let heldBack: Int
   }
 
-  /// Asks how busy the runner is; the answer comes on the runner's thread. Not to be called after `stop`.
+  /// Passes the counts of running and queued attempts to `completion`, on the runner's thread. Do not call after
+  /// `stop`.
   package func load(_ completion: @escaping @Sendable (Load) -> Void) {
     loop.execute { [turns] in
       let turns = turns.value
@@ -112,7 +112,8 @@ package final class ProbeRunner: Sendable {
       }
       for (key, old) in probes.value where next[key] == nil { old.stop() }
       for (key, specification) in specifications where next[key] == nil {
-        // A fault of this host must not disqualify its successor, or empty a pool of real servers.
+        // A dead prober fails only probes of the local service; it must not disqualify a peer or empty a pool of
+        // servers.
         let isOwn: Bool = key.node == nil && key.server == nil
         let probe = ScheduledProbe(specification, on: loop, turns: turns.value, luck: luck) {
           [loop, watching, prober] take in
@@ -139,15 +140,15 @@ package final class ProbeRunner: Sendable {
     loop.execute { [probes] in for key in keys { probes.value[key]?.askAfresh() } }
   }
 
-  /// Has the prober speak with an arbiter for this node; with none when that is nil.
+  /// Tells the prober process which etcd arbiter to use for this node. Nil disconnects from the arbiter.
   package func arbitrate(_ arbiter: (identity: Claimant.Identity, etcd: EtcdSettings)?) {
     loop.execute { [prober] in prober.value?.arbitrate(arbiter) }
   }
 
-  /// Has the arbiter know what this node wants.
+  /// Passes this node's current lock requests to the etcd client in the prober process.
   package func claim(_ claims: [LockRequest]) { loop.execute { [prober] in prober.value?.claim(claims) } }
 
-  /// Says who hears of the arbiter, on the runner's thread.
+  /// Sets the callbacks for the etcd arbiter's votes and health. They are called on the runner's thread.
   package func hearArbiter(
     news: @escaping @Sendable ([ArbiterNews]) -> Void,
     state: @escaping @Sendable (ArbiterState) -> Void
@@ -158,12 +159,13 @@ package final class ProbeRunner: Sendable {
     }
   }
 
-  /// Hands over what each probe found of late, on the runner's thread.
+  /// Passes each probe's recent results to `completion`, on the runner's thread.
   package func histories(_ completion: @escaping @Sendable ([ProbeKey: ProbeHistory]) -> Void) {
     loop.execute { [self] in completion(probes.value.mapValues(\.history)) }
   }
 
-  /// Makes one attempt apart from the schedule, which counts for nothing; hands over its course on the runner's thread.
+  /// Runs one trial attempt that affects no verdict, and passes its steps and outcome to `completion` on the runner's
+  /// thread.
   package func attempt(
     _ specification: ProbeSpecification,
     _ completion: @escaping @Sendable (ProbeTrial) -> Void

@@ -1,9 +1,9 @@
-// Results on their way out: those of one turn of the loop together, since each hand-over wakes another thread.
+// Batches the probe results of one event loop iteration, because each delivery wakes another thread.
 
 import Health
 import NIOCore
 
-/// Collects results and hands them over before the loop rests. Lives on one event loop.
+/// Collects results and delivers them before the event loop sleeps. Confined to one event loop.
 final class ResultBatch {
   private let loop: any EventLoop
   private let report: ProbeRunner.Report
@@ -15,12 +15,12 @@ final class ResultBatch {
   }
 
   func add(_ result: ProbeResult, of key: ProbeKey) {
-    // What is executed on the loop itself comes after all that is ready to be read, and before the next wait.
+    // A task queued from the event loop runs after all pending I/O has been handled, and before the loop sleeps.
     if results.isEmpty { loop.assumeIsolated().execute { [self] in handOver() } }
     results.append((key, result))
   }
 
-  /// Hands over what there is now.
+  /// Delivers the collected results immediately.
   func handOver() {
     guard !results.isEmpty else { return }
     report(results)

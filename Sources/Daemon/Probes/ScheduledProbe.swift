@@ -1,20 +1,19 @@
-// One probe and its timer: when its schedule says so, and it is its turn, the client asks.
+// Starts a probe's attempts according to its schedule and the concurrency limit.
 //
-// An attempt that comes due while the one before is still under way is made as soon as that has ended, not left out: a
-// service that hangs would else be asked half as often as promised. What an attempt does, and how many connections it
-// takes, is the client's business.
+// An attempt that becomes due while the previous one is running starts as soon as that ends. Skipping it would probe a
+// hanging service half as often as configured. The probe's client decides what an attempt does.
 
 import Health
 import NIOCore
 
-/// One probe with its timer. Lives on one event loop.
+/// One probe with its timer. Confined to one event loop.
 final class ScheduledProbe {
   private enum State {
-    /// Until the timer fires.
+    /// The probe is waiting for its timer.
     case resting
-    /// It is due, and others are first.
+    /// An attempt is due, but is queued behind the concurrency limit.
     case waiting
-    /// The client asks since then; `isDue` when the next attempt should have begun already.
+    /// An attempt has been running since `since`. `isDue` means that the next attempt should already have started.
     case asking(since: NIODeadline, isDue: Bool)
     case stopped
   }
@@ -29,21 +28,21 @@ final class ScheduledProbe {
   private var state = State.resting
   private var timer: Scheduled<Void>?
   private var timerDeadline = NIODeadline.distantFuture
-  /// Tells the timer in force from those before it: a loop that is late takes several that are due out of its heap at
-  /// once, and one of them cannot be cancelled by another any more.
+  /// The generation of the current timer, used to ignore stale ones. A late event loop dequeues several due timers at
+  /// once, and those can no longer be cancelled.
   private var timerNumber = 0
 
   /// How many attempts in a row could not be made.
   private var unasked = 0
   private(set) var history = ProbeHistory()
 
-  /// A probe that has not started yet.
+  /// Creates the probe without starting it.
   ///
   /// - Parameters:
-  ///   - turns: Whose turn it is, of all probes on the loop.
-  ///   - luck: Chance, from 0 to 1: first the part of the interval between the first and second attempt, then jitter.
-  ///   - client: Makes the client that asks, given who takes its results.
-  ///   - report: Takes the results, on the loop.
+  ///   - turns: The concurrency limiter that all probes share.
+  ///   - luck: Returns a random number from 0 to 1, used first for the schedule's phase and then for jitter.
+  ///   - client: Creates the probe's client, given the callback for its results.
+  ///   - report: Receives the results, on the event loop.
   init(
     _ specification: ProbeSpecification,
     on loop: any EventLoop,
@@ -61,17 +60,17 @@ final class ScheduledProbe {
     client = makeClient { [weak self] result in self?.take(result) }
   }
 
-  /// Whether this is what the specification asks for; what failures lead to is judged elsewhere.
+  /// Returns whether `other` has the same check and timing, so that this probe can keep running after a reload.
   func runs(_ other: ProbeSpecification) -> Bool {
     specification.kind == other.kind && specification.interval == other.interval
       && specification.timeout == other.timeout && specification.fastInterval == other.fastInterval
       && (specification.fastInterval == nil || (specification.rise, specification.fall) == (other.rise, other.fall))
   }
 
-  /// Lets others have what the client holds between two attempts.
+  /// Makes the client release the resources that it holds between attempts, such as an idle connection.
   func yield() { client?.yield() }
 
-  /// Makes the first attempt now, or when it is its turn.
+  /// Starts the first attempt as soon as the concurrency limit allows.
   func start() { due() }
 
   /// Makes an attempt outside the schedule: now, or right after the one that is under way.
@@ -83,7 +82,6 @@ final class ScheduledProbe {
     }
   }
 
-  /// Ends the probe.
   func stop() {
     timer?.cancel()
     turns.withdraw(self)
@@ -93,7 +91,7 @@ final class ScheduledProbe {
   }
 
   private func due() {
-    // It has fired: to cancel it now would search all timers of the loop in vain.
+    // The timer has fired, so it is forgotten: cancelling it later would search all of the loop's timers in vain.
     timer = nil
     timerDeadline = .distantFuture
     switch state {
@@ -102,7 +100,7 @@ final class ScheduledProbe {
       turns.request(self) { [weak self] in self?.begin() }
     case .asking(let since, _):
       state = .asking(since: since, isDue: true)
-      // A client that did not keep its word would hold its turn for ever: it is asked again.
+      // A client that never reports would hold its slot for ever, so the attempt is ended after twice the timeout.
       let overdue = since + TimeAmount(specification.timeout) * 2
       if loop.now < overdue { schedule(at: overdue) } else { ended(since) }
     case .waiting, .stopped:
@@ -125,7 +123,7 @@ final class ScheduledProbe {
     }
     switch state {
     case .asking(let since, _): ended(since)
-    // It came off schedule: the next one follows at the quicker pace as after any other.
+    // An unscheduled result also brings the next attempt forward to `fast-interval`, like any other result.
     case .resting: hurry(after: loop.now)
     case .waiting, .stopped: break
     }
@@ -133,7 +131,7 @@ final class ScheduledProbe {
     report(result)
   }
 
-  /// Does not wait for the next interval: the others make room meanwhile.
+  /// Retries with exponential backoff an attempt that could not be made, while other probes release their resources.
   private func tryAgain() {
     guard case .resting = state else { return }
     let deadline = loop.now + .milliseconds(10 << min(Int64(unasked), 20))
@@ -152,7 +150,7 @@ final class ScheduledProbe {
     turns.finish()
   }
 
-  /// Lets the next attempt follow sooner on one that began then, while results have not settled.
+  /// Brings the next attempt forward to `fast-interval` after `attempt`, while `rise` or `fall` is being counted.
   private func hurry(after attempt: NIODeadline) {
     guard let hurried = timing.hurried(after: Self.time(attempt)) else { return }
     let deadline = max(Self.deadline(hurried), loop.now)

@@ -4,7 +4,7 @@ import Base
 import Health
 import NIOCore
 
-/// An attempt under way. Lives on one event loop; keeps itself alive until it is done.
+/// A one-off probe attempt that records its steps. It is confined to one event loop, and retains itself until it ends.
 final class TrialProbe {
   private var client: (any ProbeClient)?
   private var steps: [ProbeStep] = []
@@ -14,7 +14,7 @@ final class TrialProbe {
 
   private init(completion: @escaping (ProbeTrial) -> Void) { self.completion = completion }
 
-  /// Makes an attempt, and hands over what became of it.
+  /// Runs one attempt, and passes its outcome and steps to `completion`.
   static func run(
     _ specification: ProbeSpecification,
     watching: WatchClients,
@@ -28,7 +28,7 @@ final class TrialProbe {
     }
     trial.client = client
     client.onStep = { name in trial.note(name) }
-    // What only watches may have nothing to say within its timeout.
+    // A probe that watches the host may report nothing within its timeout, so the trial needs a deadline of its own.
     let timeout = TimeAmount(specification.timeout) + .seconds(1)
     trial.deadline = loop.assumeIsolated().scheduleTask(in: timeout) { trial.finish(.timeout(.answer)) }
     client.ask()

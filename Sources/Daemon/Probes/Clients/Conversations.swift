@@ -1,4 +1,4 @@
-// What each kind of stream probe says, and what becomes of its connection afterwards.
+// The dialogue and the keep-alive policy of each kind of stream probe.
 
 import Base
 import Glibc
@@ -14,7 +14,7 @@ extension Conversation {
     }
   }
 
-  /// One connection for all questions, as Redis' own clients have it.
+  /// Reuses one connection for all attempts, as Redis clients usually do.
   init(_ probe: RedisProbe) {
     self.init(target: probe.target, keepAlive: .askedAgain, tls: probe.tls, beginsWithTLS: probe.tls != nil) {
       () throws(DialogueUnavailable) in
@@ -23,7 +23,7 @@ extension Conversation {
     }
   }
 
-  /// Without a login, a connection for each question: the server waits only so long for a password.
+  /// A probe that does not log in needs a new connection for each attempt, because the server times out authentication.
   init(_ probe: PostgresProbe) {
     let cryptography = BoringCryptography()
     func secured(_ dialogue: some Dialogue) -> any Dialogue {
@@ -43,7 +43,7 @@ extension Conversation {
     }
   }
 
-  /// A connection for each response that fits into no datagram.
+  /// Opens a new TCP connection for each DNS response that is too large for UDP.
   init(_ probe: DNSProbe) {
     self.init(target: .endpoint(probe.endpoint), keepAlive: .none) { () throws(DialogueUnavailable) in
       DNSDialogue(probe, id: .random(in: 0...UInt16.max))
@@ -61,9 +61,9 @@ extension Conversation {
     )
   }
 
-  /// The first line of a file, at most 1024 bytes.
+  /// Reads the password from the first line of a file, up to 1024 bytes.
   private static func password(in path: String) throws(DialogueUnavailable) -> [UInt8] {
-    // Not to wait for the writer of a pipe: this is the thread of all probes.
+    // O_NONBLOCK keeps a FIFO without a writer from blocking the thread that runs all probes.
     let descriptor: Int32
     do throws(Errno) {
       descriptor = try openFile(path, O_RDONLY | O_NONBLOCK)

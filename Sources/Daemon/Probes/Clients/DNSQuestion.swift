@@ -1,4 +1,4 @@
-// How a name server is asked: by a plain query, then with EDNS if the response was truncated, then over TCP.
+// The DNS probe sends a plain query, repeats it with EDNS if the response was truncated, and finally uses TCP.
 //
 // The plain query comes first because every server understands it, and nearly every response fits. So a server or a
 // firewall that drops EDNS cannot fail a probe that has no need of it.
@@ -35,8 +35,8 @@ struct DNSQuestion: DatagramQuestion {
       let mayLackRecords: Bool = response.isTruncated && response.code == probe.expectedCode
       return mayLackRecords ? .askAgain(DNSQuestion(probe, usesEDNS: true)) : .answer(fault: fault)
     }
-    // The first response showed that there are records. If none comes now, the server has refused EDNS, by whatever
-    // code.
+    // The plain query showed that records exist. If the EDNS response has none, the server has rejected EDNS, whatever
+    // its response code, so TCP is next.
     guard response.isTruncated || response.matching == 0 else { return .answer(fault: fault) }
     return .askOverTCP(Conversation(probe))
   }

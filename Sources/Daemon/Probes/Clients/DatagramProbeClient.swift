@@ -1,8 +1,8 @@
-// The client of the kinds that ask in one datagram: DNS and UDP.
+// The client of DNS and UDP probes.
 //
-// Each attempt has a socket of its own, so that its port cannot be known before, and connected, so that the kernel lets
-// through what the service sends and nothing else, and tells at once when it hears that nothing listens (ICMP port
-// unreachable). Answers to other questions are passed over, a bounded number of them.
+// Each attempt has a new socket, so that its source port is unpredictable. The socket is connected, so the kernel
+// delivers only the service's datagrams and reports ICMP port unreachable at once. A limited number of unrelated
+// replies is ignored.
 
 import Base
 import Health
@@ -11,24 +11,24 @@ import NIOPosix
 import Protocols
 
 protocol DatagramQuestion {
-  /// What is sent.
+  /// The payload of the request datagram.
   var bytes: [UInt8] { get }
-  /// Takes a datagram that came back.
+  /// Evaluates a received datagram as the reply to this request.
   func judge(_ datagram: ByteBufferView) -> DatagramJudgement
 }
 
 enum DatagramJudgement {
-  /// An answer to something else.
+  /// The datagram is a reply to some other request.
   case foreign
-  /// What is wrong with the answer; nil when nothing is.
+  /// The datagram is the reply. `fault` is nil if it is as expected.
   case answer(fault: ProbeOutcome?)
-  /// The answer was truncated, and this question allows a longer one.
+  /// The reply was truncated, so the attempt continues with this request, which allows a longer reply.
   case askAgain(any DatagramQuestion)
-  /// The answer fits into no datagram.
+  /// The reply is too large for UDP, so the attempt continues over TCP.
   case askOverTCP(Conversation)
 }
 
-/// Asks a service in datagrams. Lives on one event loop.
+/// Probes a service over UDP. Confined to one event loop.
 final class DatagramProbeClient: ProbeClient {
   private let endpoint: Endpoint
   private let timeout: TimeAmount
@@ -38,7 +38,7 @@ final class DatagramProbeClient: ProbeClient {
   var onStep: ((String) -> Void)?
   private var attempt: DatagramAttempt?
 
-  /// - Parameter makeQuestion: Makes the question of one attempt.
+  /// - Parameter makeQuestion: Creates the request for each attempt.
   init(
     _ endpoint: Endpoint,
     timeout: TimeAmount,
@@ -72,16 +72,16 @@ final class DatagramProbeClient: ProbeClient {
   }
 }
 
-/// One question on its way.
+/// One attempt of a UDP or DNS probe, with its own socket and timeout.
 private final class DatagramAttempt: ChannelInboundHandler, ProbeConnectionOwner {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
   typealias OutboundOut = AddressedEnvelope<ByteBuffer>
 
-  /// How many answers to something else are passed over.
+  /// The number of unrelated replies at which the attempt fails.
   private static let maximumForeign = 64
 
   private var question: any DatagramQuestion
-  /// The connection on which the attempt goes on, within the same timeout.
+  /// The TCP connection used after a truncated UDP reply. It shares the attempt's timeout.
   private var stream: StreamConnection?
   private let endpoint: Endpoint
   private let timeout: TimeAmount
@@ -140,7 +140,8 @@ private final class DatagramAttempt: ChannelInboundHandler, ProbeConnectionOwner
     finish(fault ?? .passed(.nanoseconds((NIODeadline.now() - started).nanoseconds)))
   }
 
-  /// A bare "connection refused" would send the operator to the UDP port, which has answered.
+  /// Marks a failure as one of the TCP fallback. A bare "connection refused" would suggest the UDP port, which did
+  /// answer.
   private static func overTCP(_ outcome: ProbeOutcome) -> ProbeOutcome {
     outcome.isEvidence ? .unexpected("truncated over UDP, and over TCP: \(outcome)") : outcome
   }
@@ -192,7 +193,7 @@ private final class DatagramAttempt: ChannelInboundHandler, ProbeConnectionOwner
   }
 
   func connection(_ connection: any ProbeConnection, answeredWith fault: ProbeOutcome?, isStanding: Bool) {
-    // It is closing in order already, which a second `close` would cut short.
+    // The TCP connection is already closing gracefully, and a second `close` in `finish` would abort that.
     stream = nil
     finish(fault: fault)
   }
@@ -206,7 +207,7 @@ private final class DatagramAttempt: ChannelInboundHandler, ProbeConnectionOwner
   }
 }
 
-/// A question to any service: the first datagram that comes back is the answer.
+/// The request of a generic UDP probe. The first datagram received counts as the reply.
 struct UDPQuestion: DatagramQuestion {
   let exchange: Exchange
 

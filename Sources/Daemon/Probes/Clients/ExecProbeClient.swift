@@ -1,22 +1,21 @@
-// The exec probe: the service is healthy when a program says so by its exit status.
+// The exec probe runs a program, and passes if its exit status is 0.
 //
-// One run at a time, and one failure for each: the verdict on a program that hangs is given when its time is up, not
-// when it is gone. The next attempt waits for that with its time running, and since a program is killed after half a
-// timeout more, at least the other half is left. Only should the kernel keep even one that was killed, that is a
-// timeout as well.
+// Only one run exists at a time, and each run causes at most one failure. A program that hangs fails at the timeout,
+// without waiting for its exit. The next attempt waits for that exit with its own timer running. The program is killed
+// within half a timeout, so at least half remains. If even SIGKILL does not end it, the next attempt times out too.
 
 import Base
 import Health
 import NIOCore
 import System
 
-/// Runs a program for its exit status. Lives on one event loop.
+/// Runs a program for its exit status. Confined to one event loop.
 final class ExecProbeClient: ProbeClient {
   private struct Attempt {
     let number: Int
-    /// When its time is up.
+    /// The timer for the attempt's timeout.
     let timer: Scheduled<Void>
-    /// Whether the program runs for it, and not for the attempt before.
+    /// Whether the running program belongs to this attempt. False while the previous attempt's program has yet to exit.
     var isRunning: Bool
   }
 
@@ -28,7 +27,6 @@ final class ExecProbeClient: ProbeClient {
   private var attempt: Attempt?
   private var count = 0
   private var isStopped = false
-  /// Hears of each step.
   var onStep: ((String) -> Void)?
 
   init(_ probe: ExecProbe, timeout: TimeAmount, on loop: any EventLoop, report: @escaping (ProbeResult) -> Void) {
@@ -62,10 +60,10 @@ final class ExecProbeClient: ProbeClient {
     running = RunningCommand.start(command) { [loop] result in loop.execute { here.value.ended(result) } }
   }
 
-  /// The time of an attempt is up; maybe it had ended when the timer could not be cancelled any more.
+  /// Handles an attempt's timeout. `number` detects a timer that fired although its attempt had already ended.
   private func timeIsUp(_ number: Int) {
     guard let attempt, attempt.number == number else { return }
-    // If this loop is late, the program's end may be on its way here.
+    // If the event loop is running late, the program may have exited already, with its result still queued.
     if attempt.isRunning, running?.hasEnded == true { return }
     self.attempt = nil
     if attempt.isRunning, let running {
@@ -92,7 +90,7 @@ final class ExecProbeClient: ProbeClient {
     if let outcome = ProbeOutcome(result) { finish(outcome) }
   }
 
-  /// Shows the last lines of what a program wrote, of each output as many as a screen has room for.
+  /// Reports the last 8 lines of the program's stdout and of its stderr as steps of the attempt.
   private func noteWords(_ written: (output: Excerpt, error: Excerpt)) {
     for line in written.output.lastLines(8) + written.error.lastLines(8) { onStep?("said: \(line)") }
   }
@@ -104,7 +102,7 @@ final class ExecProbeClient: ProbeClient {
 }
 
 extension ProbeOutcome {
-  /// What a command's end says of the service; nil when it was stopped.
+  /// Converts a command's result into a probe outcome. Nil if Baton stopped the command.
   fileprivate init?(_ result: CommandResult) {
     switch result.end {
     case .exited(0): self = .passed(result.took)
@@ -118,7 +116,8 @@ extension ProbeOutcome {
 }
 
 extension ProbeResult {
-  /// The resource that the attempt lacked. A refused program lacks none, and has an event of its own.
+  /// The local resource whose shortage prevented the attempt, or nil. A program that Baton refused to run is no
+  /// shortage, and is reported by a separate event.
   package var shortage: String? {
     if case .notAsked(let cause) = outcome, !ProgramFault.isRefusal(cause) { cause } else { nil }
   }

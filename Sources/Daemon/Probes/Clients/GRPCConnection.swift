@@ -1,6 +1,6 @@
-// One connection of the gRPC probe: one call at a time, and watched while idle.
+// One connection of the gRPC probe. It carries one call at a time, and is monitored for closing while idle.
 //
-// A GOAWAY is the server's announcement that it will close, which tells a service that was stopped from one that died.
+// A server sends GOAWAY before an orderly close, which distinguishes a stopped service from a crashed one.
 
 import Base
 import Health
@@ -8,16 +8,16 @@ import NIOCore
 import NIOHPACK
 import NIOHTTP2
 
-/// Turns what happens on a gRPC connection into verdicts. Lives on one event loop.
+/// Calls the gRPC health service on one connection and reports the outcomes. Confined to one event loop.
 package final class GRPCConnection: ProbeConnection {
-  /// The most bytes that one answer may take, with headers, certificates and whatever else the server says meanwhile.
+  /// The limit on the bytes received for one response, including headers, certificates and any other frames.
   private static let maximumAnswer: Int = 256 * 1024
 
   private enum State {
     case connecting
-    /// Connected, and TLS is not agreed yet.
+    /// The socket is connected, and the TLS handshake is in progress.
     case agreeing
-    /// The request is sent, nothing has come.
+    /// The request was sent, and no part of the response has arrived.
     case waiting(GRPCCall)
     case reading(GRPCCall, fault: ProbeOutcome?)
     case idle
@@ -37,7 +37,7 @@ package final class GRPCConnection: ProbeConnection {
   package private(set) var answers: Int = 0
   package private(set) var lastAnswerWasGood: Bool = false
 
-  /// - Parameter deadline: How long the server is told to try, at most.
+  /// - Parameter deadline: The timeout that is sent to the server as `grpc-timeout`.
   package init(_ probe: GRPCProbe, deadline: TimeAmount, owner: any ProbeConnectionOwner) {
     (self.probe, self.deadline, self.owner) = (probe, deadline, owner)
     client = GRPCClient(to: probe.target, probe.tls, gate: gate, bufferedControlFrames: 100)
@@ -71,7 +71,7 @@ package final class GRPCConnection: ProbeConnection {
     client.open(on: loop, timeout: timeout, report: handle)
   }
 
-  /// Fills the pipeline of a channel that is not connected yet.
+  /// Adds the handlers to the pipeline of a channel that is not connected yet.
   package func configure(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
     try client.configure(pipeline, report: handle)
   }
@@ -107,7 +107,7 @@ package final class GRPCConnection: ProbeConnection {
     case .goAway(let last, let code):
       isGoingAway = true
       guard let call else { return end(with: .closed) }
-      // A call that the server took before it said so is answered yet.
+      // The server will still answer a call whose stream id is covered by its GOAWAY.
       if let id = call.streamID, id <= last { return }
       if code == .noError { end(with: .closed) } else { refuse(.unexpected("the server sent GOAWAY: \(code)")) }
     case .error(let error): handle(error: error)
@@ -151,7 +151,7 @@ package final class GRPCConnection: ProbeConnection {
     }
   }
 
-  /// What is wrong with the first header fields of an answer.
+  /// Returns the failure if the response headers have a wrong HTTP status or content type, or nil.
   private func fault(inHead headers: HPACKHeaders) -> ProbeOutcome? {
     guard let status = headers.first(name: ":status").flatMap({ Int($0) }) else { return .malformed("invalid status") }
     guard status == 200 else { return .wrongStatus(status) }
@@ -178,7 +178,7 @@ package final class GRPCConnection: ProbeConnection {
     owner?.connection(self, answeredWith: fault, isStanding: isStanding)
   }
 
-  /// An answer that is not read any further.
+  /// Fails the attempt and closes the connection without reading the rest of the response.
   private func refuse(_ fault: ProbeOutcome) {
     answers += 1
     lastAnswerWasGood = false

@@ -1,9 +1,8 @@
-// One connection of the HTTP probe: sends a request, judges the answer as it streams by, and is watched while idle.
+// One connection of the HTTP probe. It checks each response as it streams in, and is monitored for closing while idle.
 //
-// The parsing is NIO's; this handler adds what a probe must not trust a server with. Only Patroni's body is kept,
-// header fields and the whole answer are bounded, and the first fault found (say, a wrong status) stands even when
-// the rest of the answer never comes. With TLS the bound is on what comes from the network, so it holds for the
-// handshake as well.
+// NIO parses the response, and this handler adds protection against a hostile server. Only Patroni's body is stored,
+// the headers and the whole response are limited in size, and the first failure found (such as a wrong status) is
+// reported even if the rest never arrives. The size limit counts bytes from the socket, so it covers the TLS handshake.
 
 import Health
 import NIOCore
@@ -11,7 +10,7 @@ import NIOHTTP1
 import NIOPosix
 import NIOTLS
 
-/// A connection to an HTTP/1.1 server, with or without TLS. Lives on one event loop.
+/// A connection to an HTTP/1.1 server, with or without TLS. Confined to one event loop.
 package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   package typealias InboundIn = HTTPClientResponsePart
   package typealias OutboundOut = HTTPClientRequestPart
@@ -22,11 +21,11 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
 
   private enum State {
     case connecting
-    /// Connected, and TLS is not agreed yet.
+    /// The socket is connected, and the TLS handshake is in progress.
     case agreeing
-    /// The request is sent, the head of the answer has not come.
+    /// The request was sent, and the response headers have not arrived.
     case waiting
-    /// The head came; `fault` is what was wrong with it.
+    /// The response headers have arrived, and the body is being read.
     case reading(Reading)
     case idle
     case over
@@ -37,13 +36,13 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     let keepsAlive: Bool
     var body: BodyCheck
     var bodyLength = 0
-    /// The body so far, where a role is asked for.
+    /// The body received so far. It is stored only for a probe that checks Patroni's role.
     var kept: [UInt8] = []
   }
 
   private let probe: HTTPProbe
   private let head: HTTPRequestHead
-  /// The most bytes that one answer may have: the body, header fields, the frames around the body, and certificates.
+  /// The limit on the bytes received for one response, including headers, chunk framing and certificates.
   private let maximumAnswer: Int
   private let gate: SocketGate
   private let lineEnds = LineEndRepair()
@@ -76,7 +75,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
 
   package var warning: String? { tls?.warning }
 
-  /// TLS has a goodbye (close_notify), and its library reports as an error that there was none.
+  /// Whether the server closed with TLS close_notify, whose absence the library reports as an error. Nil without TLS.
   package var saidGoodbye: Bool? { tls.map { _ in lastError == nil } }
 
   package var stage: ProbeOutcome.Stage {
@@ -110,7 +109,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     Connecting.send(NIOAny(HTTPClientRequestPart.end(nil)), on: channel) { [self] result in
       switch result {
       case .success: onStep?("request sent")
-      // A connection that broke unnoticed shows it here first.
+      // A failed write is the first sign of a connection that broke unnoticed.
       case .failure(let error): lastError = lastError ?? error
       }
     }
@@ -123,7 +122,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     if isIdle { channel?.close(promise: nil) } else { gate.closeSocket() }
   }
 
-  /// Puts the connection and what stands before it into the pipeline of a channel that is not connected yet.
+  /// Adds this handler, and those for TLS and HTTP parsing, to the pipeline of a channel that is not connected yet.
   package func configure(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
     var limits = NIOHTTPDecoderLimitConfiguration()
     limits.maxHeaderFieldSize = Self.maximumHeaders
@@ -154,7 +153,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     channel = nil
   }
 
-  // Not the success of connecting, which comes before the channel is ready to tell of its end.
+  // The request starts here because the connect future succeeds too early, before the channel can report a close.
   package func channelActive(context: ChannelHandlerContext) {
     if Connecting.isConnectedToItself(context.channel) {
       return end(with: .refused)
@@ -184,7 +183,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
         )
       )
     case (.body(let body), .reading(var reading)):
-      // Emptied meanwhile, so that the searches are changed in place.
+      // Dropping the state's reference to `reading` lets its searches be mutated in place instead of being copied.
       state = .waiting
       reading.bodyLength += body.readableBytes
       if reading.bodyLength <= probe.maximumBody {
@@ -207,13 +206,14 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
-  /// The parser takes a response without a length as delimited by the close, even for HEAD, which has no body.
+  /// Returns whether the connection can be reused. HEAD needs its own check, because the parser assumes that a response
+  /// without a length ends with a close, even though a response to HEAD has no body.
   private func keepsAlive(_ answer: HTTPResponseHead) -> Bool {
     guard head.method == .HEAD, answer.version == .http1_1 else { return answer.isKeepAlive }
     return !answer.headers[canonicalForm: "connection"].contains { $0.lowercased() == "close" }
   }
 
-  /// What is wrong with the answer's head.
+  /// Returns the failure if the response's status or headers are not as expected, or nil.
   private func fault(in head: HTTPResponseHead) -> ProbeOutcome? {
     let status = Int(head.status.code)
     guard probe.expectedStatus.contains(where: { $0.contains(status) }) else { return .wrongStatus(status) }
@@ -227,7 +227,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   package func errorCaught(context: ChannelHandlerContext, error: any Error) {
     switch error {
     case HTTPParserError.invalidEOFState:
-      // The connection ended within an answer: that is no fault of form, and `channelInactive` follows.
+      // The connection ended in the middle of a response. That is not a syntax error, and `channelInactive` reports it.
       lastError = lastError ?? ChannelError.eof
     case is HTTPParserError, is NIOHTTPDecoderError, is AnswerTooLong:
       switch state {
@@ -238,7 +238,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
       }
     default:
       lastError = lastError ?? error
-      // The reason for a failed handshake is with the connection that failed.
+      // A TLS handshake error is reported at once, while the TLS handler can still explain its cause.
       if case .agreeing = state { end(with: outcome(of: error)) } else { gate.closeSocket() }
     }
   }
@@ -256,7 +256,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     return tls?.outcome(of: error) ?? Connecting.outcome(of: error, on: probe.listener, at: stage)
   }
 
-  /// An answer that is not read any further.
+  /// Fails the attempt and closes the connection without reading the rest of the response.
   private func refuse(_ fault: ProbeOutcome) {
     answers += 1
     lastAnswerWasGood = false
@@ -280,7 +280,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
 
   private func words(for error: any Error) -> String {
     switch error {
-    // Tiny chunks, answers before the answer, or a line without an end: a body would have been too long before.
+    // The body has a lower limit of its own, so the excess must be tiny chunks, interim responses or an endless line.
     case is AnswerTooLong: "more than \(maximumAnswer / 1024) KiB, mostly outside the body"
     case is NIOHTTPDecoderError: "more than one answer"
     case HTTPParserError.headerOverflow:

@@ -1,6 +1,6 @@
-// A handshake with a service on this very host, and nothing else: the probe that most people have, and have many of.
+// A fast path for the most common probe: a connect-only TCP check of a service on this host.
 //
-// Over loopback the handshake is normally complete when connect(2) returns, so a plain socket will do: a NIO channel
+// Over loopback the handshake is normally complete when connect(2) returns, so a plain socket is enough; a NIO channel
 // costs three times the kernel's work. If the listen backlog is full, the kernel retries after a second, so polling
 // every few milliseconds is enough. The connection is closed gracefully, as in StreamConnection.
 
@@ -9,9 +9,9 @@ import Health
 import NIOCore
 import System
 
-/// A connection that is made, and left. Lives on one event loop.
+/// Connects to a local service and closes without sending data. Confined to one event loop.
 final class Handshake: ProbeConnection {
-  /// How often to look whether it is done.
+  /// The interval at which a pending connect(2) is polled.
   private static let lookSpacing = TimeAmount.milliseconds(10)
 
   let faultSoFar: ProbeOutcome? = nil
@@ -26,18 +26,18 @@ final class Handshake: ProbeConnection {
   private var socket: OpenSocket?
   private var look: Scheduled<Void>?
 
-  /// - Parameter address: The target as NIO has it, made once for all handshakes.
+  /// - Parameter address: The target as a NIO socket address, converted once for all attempts.
   init(with target: Target, at address: Result<SocketAddress, any Error>, owner: any ProbeConnectionOwner) {
     self.target = target
     self.address = address
     self.owner = owner
   }
 
-  /// Whether a handshake with this target is over when connect(2) returns.
+  /// Returns whether connect(2) to this target normally completes at once: on loopback or an accessible Unix socket.
   static func isImmediate(with target: Target) -> Bool {
     switch target {
     case .endpoint(let endpoint): endpoint.address.isLoopback
-    // Another way leads to one that this process may not open.
+    // A Unix socket that this process may not open must be connected through the root helper instead.
     case .socket(let path): !HelperLink.isThere || access(path, W_OK) == 0
     }
   }
@@ -53,7 +53,7 @@ final class Handshake: ProbeConnection {
     }
   }
 
-  /// Nothing is ever asked on it.
+  /// Does nothing, because this probe only connects and sends no request.
   func ask() {}
 
   func close() {
@@ -88,9 +88,9 @@ final class Handshake: ProbeConnection {
   }
 }
 
-/// A socket without a channel, closed with the last reference to it.
+/// A raw non-blocking socket, closed when the last reference to it is released.
 private final class OpenSocket {
-  /// The first look whether the service has closed its side; each further one follows after twice the time.
+  /// The delay before first checking whether the service has closed its side. It doubles after each check.
   private static let lookSpacing = TimeAmount.milliseconds(10)
 
   private let number: CInt
@@ -109,13 +109,13 @@ private final class OpenSocket {
     if number >= 0 { Glibc.close(number) }
   }
 
-  /// Connects, or looks whether that has come about; false when it is still under way.
+  /// Starts or polls a non-blocking connect. Returns true once connected, and false while it is in progress.
   func connect(to address: SocketAddress) throws(IOError) -> Bool {
     func attempt() -> CInt {
       address.withSockAddr { Glibc.connect(number, $0, socklen_t($1)) == 0 ? 0 : errno }
     }
     var code = attempt()
-    // The kernel says so even where it was done on the way.
+    // The kernel returns EINPROGRESS even if the loopback handshake completed during the call, so a second call checks.
     if code == EINPROGRESS { code = attempt() }
     switch code {
     case 0: return true
@@ -124,7 +124,7 @@ private final class OpenSocket {
     }
   }
 
-  /// Whether the kernel connected it to itself; see `Connecting.isConnectedToItself`.
+  /// Returns whether the kernel connected the socket to itself; see `Connecting.isConnectedToItself`.
   func isConnectedToItself(at address: SocketAddress) -> Bool {
     switch address {
     case .v4: name(as: sockaddr_in()).map { SocketAddress($0) } == address
@@ -133,7 +133,7 @@ private final class OpenSocket {
     }
   }
 
-  /// The socket's own address; nil when the kernel has none.
+  /// Returns the socket's local address, or nil if getsockname(2) fails.
   private func name<Name>(as empty: Name) -> Name? {
     var name = empty
     var length = socklen_t(MemoryLayout<Name>.size)
@@ -143,7 +143,7 @@ private final class OpenSocket {
     return code == 0 ? name : nil
   }
 
-  /// Closes this side, and the socket once the service has closed the other.
+  /// Shuts down the write side, and closes the socket when the service has closed its side or the linger time is over.
   func sayGoodbye(on loop: any EventLoop) {
     shutdown(number, CInt(SHUT_WR))
     awaitEnd(after: Self.lookSpacing, until: .now() + Connecting.lingerTime, on: loop)
@@ -155,7 +155,7 @@ private final class OpenSocket {
     }
   }
 
-  /// Drops what has come; whether nothing more will, or too much has.
+  /// Discards pending input. Returns true at end of file, on an error, or once the service has sent too much.
   private func hasEnded() -> Bool {
     withUnsafeTemporaryAllocation(byteCount: Connecting.receiveBufferSize, alignment: 1) { buffer in
       while heard <= StreamConnection.maximumAnswer {

@@ -21,7 +21,7 @@ final class LineEndRepair: ChannelInboundHandler {
     case body
   }
 
-  /// More than a status code, a chunk size or a list of transfer codings takes.
+  /// The bytes of each line that are kept for parsing: enough for a status code, a chunk size or the transfer codings.
   private static let longestLine: Int = 128
 
   private var part: Part = .statusLine
@@ -40,7 +40,7 @@ final class LineEndRepair: ChannelInboundHandler {
     context.fireChannelRead(wrapInboundOut(repaired(unwrapInboundIn(data))))
   }
 
-  /// The next bytes of the response, with the missing carriage returns.
+  /// Returns the given part of the response with the missing carriage returns inserted.
   func repaired(_ bytes: ByteBuffer) -> ByteBuffer {
     var input: ByteBuffer = bytes
     var output: ByteBuffer = ByteBufferAllocator().buffer(capacity: input.readableBytes)
@@ -60,7 +60,7 @@ final class LineEndRepair: ChannelInboundHandler {
     return output
   }
 
-  /// Copies up to the end of the line, or as much of it as has come.
+  /// Copies the available bytes of the current line, and ends the line with CRLF once its line feed arrives.
   private func copyLine(from input: inout ByteBuffer, to output: inout ByteBuffer) {
     let (carriageReturn, lineFeed): (UInt8, UInt8) = (0x0d, 0x0a)
     let text: ByteBufferView = input.readableBytesView.prefix(while: { $0 != lineFeed })

@@ -1,18 +1,18 @@
-// What Patroni's REST API says of its PostgreSQL. The status of `/primary` tells only who has the leader lock, so it is
-// 200 before a promotion is over, and after PostgreSQL has crashed. The body tells the rest.
+// Parses the response of Patroni's REST API. The HTTP status of `/primary` shows only who has the leader lock, so it is
+// 200 before a promotion has finished and after PostgreSQL has crashed. The body has the actual state.
 
 import FoundationEssentials
 import Health
 import Protocols
 
-/// The members of the body that matter.
+/// The fields of Patroni's JSON response that the probe uses.
 struct PatroniAnswer: Decodable {
   private let state: String
   private let role: String
   private let start: String?
   private let timeline: UInt32?
   private let system: String?
-  /// From Patroni 3.0.3 on.
+  /// Patroni reports this field from version 3.0.3 on.
   private let replicationState: String?
 
   private enum CodingKeys: String, CodingKey {
@@ -35,17 +35,17 @@ struct PatroniAnswer: Decodable {
     replicationState = try? members.decode(String.self, forKey: .replicationState)
   }
 
-  /// What is wrong with an answer, if anything, and what it says of the server's role.
+  /// Returns the failure, if any, and the role that Patroni's response reports.
   ///
-  /// - Parameter other: What is wrong with it as an HTTP response.
+  /// - Parameter other: A failure already found by the HTTP checks, such as a wrong status.
   static func judge(_ body: [UInt8], at path: String, wanted: DatabaseRole, besides other: ProbeOutcome?) -> (
     fault: ProbeOutcome?, evidence: RoleEvidence?
   ) {
     guard let answer = try? JSONDecoder().decode(PatroniAnswer.self, from: Data(body)) else {
       return (other ?? .malformed("not Patroni's JSON with `state` and `role`"), nil)
     }
-    // The role is then only the last one that Patroni knew. The state is also `unknown` when its own query was too
-    // slow.
+    // Unless PostgreSQL is running, `role` is only the last role that Patroni knew. The state is also `unknown` when
+    // Patroni's own query was too slow.
     guard answer.state == "running" else {
       return (other ?? .unexpected("PostgreSQL's state is \(ReceivedText.shown(answer.state))"), nil)
     }
@@ -65,7 +65,7 @@ struct PatroniAnswer: Decodable {
   }
 
   private func evidence(as found: DatabaseRole) -> RoleEvidence {
-    // A standby leader's timeline is that of the other site.
+    // A standby leader's timeline comes from the remote primary, so it is no evidence of a local promotion.
     let timeline: UInt32? = role == "standby_leader" || timeline == 0 ? nil : timeline
     return RoleEvidence(
       role: found.evidenceRole,

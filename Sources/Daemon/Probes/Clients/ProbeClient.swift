@@ -1,17 +1,17 @@
-// One client for each kind of probe.
+// The interface of probe clients, and the functions that create the client for each kind of probe.
 
 import Health
 import NIOCore
 
-/// Asks one service in one way. Lives on one event loop.
+/// Runs the attempts of one probe. Confined to one event loop.
 package protocol ProbeClient: AnyObject {
   /// Starts an attempt, unless one is under way. Its result is reported within the timeout.
   func ask()
-  /// Ends everything; nothing is reported afterwards.
+  /// Cancels any attempt and releases all resources. No result is reported afterwards.
   func stop()
-  /// Lets go of what is held between two attempts, since others need it.
+  /// Releases resources held between attempts, such as an idle connection, because the process is short of them.
   func yield()
-  /// Hears of each step of an attempt as it is done, such as "connected".
+  /// Called after each step of an attempt, with a description such as "connected".
   var onStep: ((String) -> Void)? { get set }
 }
 
@@ -19,9 +19,9 @@ extension ProbeClient {
   package func yield() {}
 }
 
-/// Makes the client that asks what a specification says; `report` is called on the loop.
+/// Creates the client for a probe. `report` is called on the event loop.
 ///
-/// - Parameter prober: The process that speaks with services; nil to do that in this one.
+/// - Parameter prober: The link to the prober process, or nil to contact services from this process.
 func makeClient(
   for specification: ProbeSpecification,
   watching: WatchClients,
@@ -42,7 +42,7 @@ func makeClient(
   }
 }
 
-/// Makes the client that speaks with a service.
+/// Creates a client that contacts the service directly from this process.
 func makeClient(
   for kind: ProbeSpecification.Kind,
   timeout: TimeAmount,
@@ -78,8 +78,7 @@ func makeClient(
   }
 }
 
-/// Makes the client of a probe that watches: what to watch, the timeout of an attempt, the loop to live on, and where
-/// results go.
+/// Creates the client of a probe that watches the host (a process, interface, gateway, file, disk or listener).
 package typealias WatchClients =
   @Sendable (
     _ watch: Watch,

@@ -1,35 +1,34 @@
-// What a connection of any protocol shows to the client that keeps it standing.
+// The protocol-independent interface between a probe's connection and `StandingProbeClient`.
 
 import Health
 import NIOCore
 
-/// A connection that is asked again and again, and watched in between. Lives on one event loop.
+/// A probe's connection, which may be reused for many requests and is monitored while idle. Confined to one event loop.
 package protocol ProbeConnection: AnyObject {
-  /// What is known to be wrong with the answer that is being read.
+  /// A failure already found in the partly read response, or nil.
   var faultSoFar: ProbeOutcome? { get }
-  /// How far the attempt under way has got.
+  /// The stage that the current attempt has reached, for the report of a timeout.
   var stage: ProbeOutcome.Stage { get }
-  /// How many answers this connection has brought.
+  /// The number of responses received on this connection.
   var answers: Int { get }
-  /// Whether the latest of them was as expected.
+  /// Whether the latest response was as expected.
   var lastAnswerWasGood: Bool { get }
-  /// Whether it is asked again at the next attempt; if not, it only stands until the next attempt's connection does.
+  /// Whether the next attempt reuses this connection. If not, it stays open only until the next attempt has connected.
   var takesFurtherQuestions: Bool { get }
-  /// Whether the server announced the end of the connection, once it has ended; nil where the protocol has no word for
-  /// that.
+  /// Whether the server announced the close, as with GOAWAY or close_notify. Nil if the protocol has no such message.
   var saidGoodbye: Bool? { get }
-  /// What is not wrong yet, and will be.
+  /// A warning that does not fail the probe, such as a certificate that expires soon.
   var warning: String? { get }
-  /// What a database has said of its role in the latest answer.
+  /// The replication role that a database reported in the latest response.
   var evidence: RoleEvidence? { get }
-  /// Hears of each step, such as "connected".
+  /// Called after each step of an attempt, with a description such as "connected".
   var onStep: ((String) -> Void)? { get set }
 
   /// Connects and sends the first request.
   func open(on loop: any EventLoop, timeout: TimeAmount)
   /// Sends a request on the connection, which must be new or idle.
   func ask()
-  /// Closes the connection without another word to the owner.
+  /// Closes the connection. The owner receives no further callbacks.
   func close()
 }
 
@@ -41,9 +40,9 @@ extension ProbeConnection {
 
 /// Receives a connection's results, on the connection's event loop.
 package protocol ProbeConnectionOwner: AnyObject {
-  /// A request was answered; `fault` says what is wrong with the answer. If the connection is not standing it is
-  /// closed now, and nothing more is heard of it.
+  /// Called when a response has arrived; `fault` is nil if it was as expected. If `isStanding` is false, the connection
+  /// has been closed and makes no further callbacks.
   func connection(_ connection: any ProbeConnection, answeredWith fault: ProbeOutcome?, isStanding: Bool)
-  /// The connection could not be made, or ended while idle or before an answer was complete; nothing more is heard.
+  /// Called when connecting failed, or the connection ended while idle or during a request. No callbacks follow.
   func connection(_ connection: any ProbeConnection, failedWith outcome: ProbeOutcome)
 }

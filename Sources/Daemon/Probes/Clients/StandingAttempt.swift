@@ -1,19 +1,18 @@
-// When a broken connection is the service's fault, and when it is worth another try.
+// Decides whether a broken connection means that the service has failed, or calls for another try.
 //
-// A connection that stood idle may break for a good reason: a polite server closes it after its keep-alive timeout,
-// a worker process is replaced on reload. So the break alone is no verdict; it is a reason to connect and ask at once.
-// If that is refused, the service is gone: decisive. If it is accepted but reset or closed before an answer, the
-// listener may belong to a process that is dying this very moment (a server's master outlives its workers by a few
-// hundred microseconds), so a few more tries follow, a millisecond apart, until it is refused, answers, or has shown
-// often enough that it does not.
+// An idle connection may close for harmless reasons, such as a keep-alive timeout or a worker replaced on reload. So
+// the break only triggers an immediate new connection. If that is refused, the failure is decisive and bypasses `fall`.
+// If it is accepted but reset or closed before a response, the listener may belong to a dying process (a server's main
+// process outlives its workers by a few hundred microseconds). A few retries follow, a millisecond apart, until one is
+// refused or answered or the retries run out.
 //
-// If the connection ended because the kernel had asked in vain whether anybody is there, and a new one is not taken
-// within the timeout either, that is two proofs which do not depend on each other: decisive as well.
+// If TCP keepalive timed the connection out and a new connection also times out, these two independent failures are
+// decisive as well.
 
 import Health
 import NIOCore
 
-/// One question to the service, which may take several connections to get its answer.
+/// The retry state of one probe attempt, which may need several connections to get a response.
 struct StandingAttempt {
   /// What to do after a connection ended without an answer.
   enum Next: Equatable {
@@ -22,26 +21,25 @@ struct StandingAttempt {
     case finish(ProbeResult)
   }
 
-  /// How often an accepted and then dropped connection is tried again, once the standing one broke.
+  /// After the persistent connection broke, the number of retries if new connections are accepted and then dropped.
   static let maximumRetries = 3
-  /// The pause before each of these tries.
+  /// The pause before each reconnection within one attempt.
   static let retrySpacing = TimeAmount.milliseconds(1)
 
-  /// When the question was first asked.
   let started: NIODeadline
-  /// Whether this one was asked off schedule, only to tell a broken connection from a dead service. If it passes it
-  /// is not reported: `rise` and `fall` count intervals, however often a server closes its connections.
+  /// Whether this is an unscheduled attempt that checks the service after its connection broke. A success is not
+  /// reported, so that `rise` and `fall` count intervals however often a server closes its connections.
   var isExtra: Bool
-  /// Whether the standing connection, while idle, was given up by the kernel because its peer had fallen silent.
+  /// Whether the idle persistent connection was timed out by TCP keepalive before this attempt.
   var followsSilence = false
   private var usesStandingConnection: Bool
   private var standingConnectionBroke: Bool
-  /// Whether another connection stood when this attempt began, and has not been waited for yet.
+  /// Whether the previous attempt's connection was open when this one began, and may yet turn out to be broken.
   private var mayStillBreak = false
-  /// Whether the service announced the end of the standing connection; nil where it has no word for that.
+  /// Whether the service announced closing the persistent connection. Nil if the protocol has no such message.
   private var saidGoodbye: Bool?
   private var retries = 0
-  /// How the latest of its connections ended without an answer; nil while none has.
+  /// The outcome of this attempt's latest connection that ended without a response, or nil.
   private var latestFailure: ProbeOutcome?
 
   private init(started: NIODeadline, isExtra: Bool, usesStandingConnection: Bool, standingConnectionBroke: Bool) {
@@ -51,12 +49,12 @@ struct StandingAttempt {
     self.standingConnectionBroke = standingConnectionBroke
   }
 
-  /// An attempt on a new connection where none stood before.
+  /// Returns an attempt on a new connection, for a probe that had no open connection.
   static func first(at now: NIODeadline) -> StandingAttempt {
     StandingAttempt(started: now, isExtra: false, usesStandingConnection: false, standingConnectionBroke: false)
   }
 
-  /// An attempt on a new connection beside one that stands.
+  /// Returns an attempt on a new connection while the previous attempt's connection is still open.
   static func besideStandingConnection(at now: NIODeadline) -> StandingAttempt {
     var attempt = first(at: now)
     attempt.mayStillBreak = true
@@ -67,7 +65,7 @@ struct StandingAttempt {
     StandingAttempt(started: now, isExtra: false, usesStandingConnection: true, standingConnectionBroke: false)
   }
 
-  /// An attempt on a new connection after the standing one broke while idle, with or without a goodbye.
+  /// Returns an attempt on a new connection after the persistent connection broke while idle.
   static func afterBreak(at now: NIODeadline, isExtra: Bool, saidGoodbye: Bool? = nil) -> StandingAttempt {
     var attempt = StandingAttempt(
       started: now,
@@ -79,12 +77,12 @@ struct StandingAttempt {
     return attempt
   }
 
-  /// Takes note that the connection beside which this attempt began broke.
+  /// Records that the previous attempt's connection, which was still open when this attempt began, has broken.
   mutating func standingConnectionEnded() { standingConnectionBroke = true }
 
-  /// Takes note that the connection in use failed in this way before the answer was complete.
+  /// Records that the current connection failed before a complete response, and returns whether to retry or finish.
   ///
-  /// - Parameter saidGoodbye: Whether its end was announced; nil where the protocol has no word for that.
+  /// - Parameter saidGoodbye: Whether the server announced the close. Nil if the protocol has no such message.
   mutating func connectionFailed(_ outcome: ProbeOutcome, saidGoodbye: Bool? = nil) -> Next {
     latestFailure = outcome
     if usesStandingConnection {
@@ -94,7 +92,7 @@ struct StandingAttempt {
       return .reconnect(after: .zero)
     }
     if mayStillBreak, !standingConnectionBroke {
-      // The kernel tells of both in no certain order: the other one may be broken as well, and show it in a moment.
+      // The kernel reports the old and the new connection in any order, so the old one may show as broken in a moment.
       mayStillBreak = false
       return .reconnect(after: Self.retrySpacing)
     }
@@ -115,9 +113,9 @@ struct StandingAttempt {
     }
   }
 
-  /// The result when the time is up.
+  /// Returns the result of an attempt that timed out.
   ///
-  /// - Parameter fault: What is wrong with the connection in use; nil between two of them.
+  /// - Parameter fault: The failure of the current connection, or nil during the pause before a reconnection.
   func timedOut(_ fault: ProbeOutcome?) -> ProbeResult {
     let outcome = fault ?? latestFailure ?? .timeout(.connecting)
     return ProbeResult(outcome: outcome, isDecisive: followsSilence && outcome == .timeout(.connecting))

@@ -1,26 +1,25 @@
-// The client of all kinds that speak over a stream: asks at every interval, over one standing connection where the
-// protocol allows, and in between listens for its end.
+// The client of all stream probes. It uses one persistent connection where the protocol allows, and monitors it between
+// attempts.
 //
-// When a service dies, its kernel says so: the FIN or RST of the idle connection arrives within microseconds. The
-// client then connects and asks at once, in the same tick of the loop, and either the service answers (it only closed
-// an idle connection, which is its right) or the verdict is there without waiting for the interval. StandingAttempt
-// decides which. A service that will not keep connections is asked over a new one each time. So is a service that
-// allows one request per connection; the old connection stays open until then.
+// When a service dies, the FIN or RST on the idle connection arrives within microseconds. The client reconnects in the
+// same event loop iteration. Either the service answers, having only closed an idle connection, or the probe fails
+// without waiting for the interval; StandingAttempt decides which. A service without keep-alive gets a new connection
+// for each attempt. So does one that allows one request per connection, and the old connection stays open until then.
 
 import Base
 import Health
 import NIOCore
 
-/// Asks a service over connections. Lives on one event loop.
+/// Probes a service over stream connections, persistent where possible. Confined to one event loop.
 final class StandingProbeClient: ProbeClient {
   private enum State {
-    /// No connection, and none stood since the last result.
+    /// There is no connection, and none has been open since the last result.
     case disconnected
     case standing(any ProbeConnection)
-    /// The standing connection is gone, perhaps with a goodbye; another question follows soon.
+    /// The persistent connection has closed, and the next attempt must reconnect.
     case broken(saidGoodbye: Bool?)
     case asking(StandingAttempt, any ProbeConnection)
-    /// Between two connections of one attempt.
+    /// An attempt is waiting briefly before it reconnects.
     case pausing(StandingAttempt)
     case stopped
   }
@@ -31,15 +30,15 @@ final class StandingProbeClient: ProbeClient {
   private let report: (ProbeResult) -> Void
   var onStep: ((String) -> Void)?
   private var state = State.disconnected
-  /// A connection that stands while the next attempt asks on one of its own.
+  /// The previous attempt's connection, kept open while the current attempt uses a new one.
   private var predecessor: (any ProbeConnection)?
-  /// Whether the last connection that stood was given up by the kernel because its peer had fallen silent.
+  /// Whether the last persistent connection was timed out by TCP keepalive.
   private var endedInSilence = false
   private var extraAttempts = 0
   private var deadline: Scheduled<Void>?
   private var pause: Scheduled<Void>?
 
-  /// - Parameter makeConnection: Makes a connection of the protocol that is spoken, not opened yet.
+  /// - Parameter makeConnection: Creates an unopened connection for the probe's protocol.
   init(
     timeout: TimeAmount,
     on loop: any EventLoop,
@@ -91,9 +90,9 @@ final class StandingProbeClient: ProbeClient {
     connection.close()
   }
 
-  /// How long to wait before asking off schedule, after that many such attempts since the last tick. A few come at
-  /// once, as connections may end one after another while a server goes down; then the pauses double, so that a
-  /// server that drops every idle connection is asked a dozen times per interval, not without end.
+  /// Returns the delay before an unscheduled attempt, given the count of those since the last regular one. The first
+  /// few have no delay, because connections may close one by one during a shutdown. Then the delay doubles, so that a
+  /// server that drops every idle connection is probed only about a dozen times per interval.
   static func pause(beforeExtraAttempt count: Int) -> TimeAmount {
     count < 4 ? .zero : .milliseconds(1 << min(Int64(count) - 4, 20))
   }
@@ -127,7 +126,7 @@ final class StandingProbeClient: ProbeClient {
     } else {
       connect(for: attempt)
     }
-    // It may have been answered already, and another one may have begun.
+    // The attempt may have finished synchronously, and another may have started and set its own deadline.
     guard isUnderWay, deadline == nil else { return }
     deadline = loop.assumeIsolated().scheduleTask(in: timeout) { [weak self] in self?.timedOut() }
   }
@@ -198,12 +197,12 @@ extension StandingProbeClient: ProbeConnectionOwner {
       let warning: String? = connection.evidence == nil ? nil : connection.warning
       report(ProbeResult(outcome: fault, warning: warning, evidence: connection.evidence))
     } else if !attempt.isExtra || connection.evidence != nil {
-      // Sentinel ends a server's connections when it promotes it, so a role counts also when it was asked off schedule.
+      // Redis Sentinel closes a server's connections when promoting it, so an unscheduled attempt reports a role too.
       let span = Duration.nanoseconds((NIODeadline.now() - attempt.started).nanoseconds)
       report(ProbeResult(outcome: .passed(span), warning: connection.warning, evidence: connection.evidence))
     }
-    // A keep-alive server sometimes closes with its response: at a request limit, or during shutdown, when other
-    // workers may answer a little longer. A server that does so at every tick has no keep-alive.
+    // A keep-alive server sometimes closes along with its response: at a request limit, or during shutdown, when other
+    // workers may answer a little longer. That calls for a recheck, unless the server closes after every response.
     if !isStanding, connection.answers > 1 || attempt.isExtra {
       standingConnectionEnded(wasHealthy: fault == nil, saidGoodbye: connection.saidGoodbye)
     }

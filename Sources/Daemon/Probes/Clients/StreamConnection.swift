@@ -1,4 +1,4 @@
-// One stream connection on which a dialogue is held: TCP with or without text, Redis, PostgreSQL, MySQL.
+// One stream connection of a TCP, Redis, PostgreSQL or MySQL probe.
 //
 // The dialogue supplies the protocol; this file handles connecting, progress, read limits and closing. A connection is
 // half-closed first, and remaining input (a banner, perhaps) is discarded until the service closes too. A plain close
@@ -12,32 +12,32 @@ import Protocols
 
 /// What a connection does after its first answer.
 enum KeepAlivePolicy {
-  /// It is closed.
+  /// The connection is closed.
   case none
-  /// It stands until the connection of the next attempt does, and is watched for its end.
+  /// The connection stays open, only to detect a close, until the next attempt has connected.
   case watched
-  /// It stands and is asked again.
+  /// The connection stays open and is reused by the next attempt.
   case askedAgain
 }
 
-/// What a probe says on a stream, and to whom.
+/// The target, protocol dialogue and connection settings of a stream probe.
 struct Conversation {
   let target: Target
   let keepAlive: KeepAlivePolicy
-  /// How TLS is spoken from the moment at which the dialogue says so.
+  /// The TLS settings, applied when the dialogue requests TLS or, with `beginsWithTLS`, right after connecting.
   var tls: TLSSettings?
-  /// Whether that moment is the first.
+  /// Whether TLS starts right after connecting, without a cleartext negotiation.
   var beginsWithTLS = false
-  /// Begins a dialogue for a new connection; nil where the handshake is all that is asked.
+  /// Creates the dialogue for a new connection. Returns nil if the probe only connects.
   let begin: () throws(DialogueUnavailable) -> (any Dialogue)?
 }
 
-/// Nothing can be said to the service, and why.
+/// The dialogue could not be created, for example because the password file is unreadable.
 struct DialogueUnavailable: Error {
   let outcome: ProbeOutcome
 }
 
-/// A connection to a stream service. Lives on one event loop.
+/// A connection to a stream service. Confined to one event loop.
 final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
@@ -47,11 +47,11 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
 
   private enum State {
     case connecting
-    /// The question is sent, nothing has come.
+    /// The request was sent, and no part of the response has arrived.
     case waiting
-    /// The answer began.
+    /// Part of the response has arrived.
     case reading
-    /// The dialogue has asked for TLS, which is not agreed yet.
+    /// The TLS handshake is in progress.
     case agreeing
     case idle
     case over
@@ -100,7 +100,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
       return end(with: error.outcome)
     }
     do throws(TLSUnusable) {
-      // Before connecting: a server may hold it against the host if a login is broken off.
+      // TLS is set up before connecting, because a server may count an aborted login against this host.
       if let settings = conversation.tls { tls = try TLSLayer(settings, to: conversation.target, protocols: []) }
     } catch {
       return end(with: error.outcome)
@@ -125,7 +125,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     Connecting.send(NIOAny(ByteBuffer(bytes: bytes)), on: channel) { [self] result in
       switch result {
       case .success: onStep?("request sent")
-      // A connection that broke unnoticed shows it here first.
+      // A failed write is the first sign of a connection that broke unnoticed.
       case .failure(let error): lastError = lastError ?? error
       }
     }
@@ -156,7 +156,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     channel = nil
   }
 
-  // Not the success of connecting, which comes before the channel is ready to tell of its end.
+  // The request starts here because the connect future succeeds too early, before the channel can report a close.
   func channelActive(context: ChannelHandlerContext) {
     if Connecting.isConnectedToItself(context.channel) { return end(with: .refused) }
     onStep?("connected")
@@ -178,7 +178,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
         answered(with: fault ?? tls?.fault, isStanding: isIntact)
       }
     case .idle:
-      // Unsolicited data: a dialogue would take it for its next answer.
+      // Unsolicited data ends a reusable connection, because it would be mistaken for the next response.
       if takesFurtherQuestions { end(with: .closed) }
     case .connecting, .agreeing, .over:
       break
@@ -232,7 +232,9 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     tls?.outcome(of: error) ?? Connecting.outcome(of: error, on: conversation.target, at: stage)
   }
 
-  /// - Parameter isStanding: Whether the connection could be used further.
+  /// Reports a response to the owner, and keeps or closes the connection as the keep-alive policy says.
+  ///
+  /// - Parameter isStanding: Whether the connection is still usable.
   private func answered(with fault: ProbeOutcome?, isStanding: Bool) {
     answers += 1
     lastAnswerWasGood = fault == nil
@@ -242,7 +244,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
       case .watched: isStanding && fault == nil
       case .askedAgain: isStanding && tls?.fault == nil && dialogue?.canGoOn ?? true
       }
-    // Do not wait for the end of a broken response.
+    // Only a usable connection becomes idle, so that `close` aborts a broken one instead of waiting for the server.
     if isStanding { state = .idle }
     if !isKept { close() }
     owner?.connection(self, answeredWith: fault, isStanding: isKept)

@@ -7,18 +7,18 @@ import NIOCore
 import NIOPosix
 import System
 
-/// How the arbiter does, for people.
+/// The health of the etcd arbiter, for the status display.
 package struct ArbiterState: Codable, Hashable, Sendable {
-  /// The member that is asked.
+  /// The etcd endpoint in use.
   package var endpoint: String
-  /// How long its last answer took; nil before the first.
+  /// The latency of etcd's last response, or nil before the first.
   package var latency: Duration?
-  /// Why it has not answered of late, and since when, by this host's clock; nil when it has.
+  /// The reason why requests to etcd are failing, or nil if they succeed. `failsSince` is by this host's clock.
   package var fault: String?
   package var failsSince: Instant?
-  /// What is not wrong yet, and will be.
+  /// A warning about etcd's TLS certificate, such as that it expires soon.
   package var warning: String?
-  /// Which endpoints belong to another cluster than the one that is asked; nil when none does.
+  /// A message naming the endpoints that belong to a different etcd cluster than the one in use, or nil if none does.
   package var strayEndpoints: String?
 
   package init(endpoint: String, latency: Duration? = nil, fault: String? = nil) {
@@ -26,7 +26,7 @@ package struct ArbiterState: Codable, Hashable, Sendable {
   }
 }
 
-/// A client on a thread of its own. Any thread may use it.
+/// Runs an `ArbiterClient` on a dedicated thread. Its methods may be called from any thread.
 final class ArbiterThread: Sendable {
   private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
   private let client: NIOLoopBoundBox<ArbiterClient?>
@@ -57,7 +57,7 @@ final class ArbiterThread: Sendable {
   }
 }
 
-/// Speaks with etcd for a node. Lives on one event loop.
+/// Sends a node's requests to the etcd arbiter. Confined to one event loop.
 final class ArbiterClient {
   private var claimant: Claimant
   private let settings: EtcdSettings
@@ -68,7 +68,7 @@ final class ArbiterClient {
   private var session: EtcdSession?
   private var renewedAt: Instant?
   private var survey: EndpointSurvey
-  /// The sessions by which the endpoints are surveyed, by their positions.
+  /// The connections that periodically check each endpoint's cluster id, keyed by endpoint index.
   private var surveyors: [Int: EtcdSession] = [:]
   private var surveyTimer: Scheduled<Void>?
   private var toldStore: ArbiterNews?
@@ -92,12 +92,12 @@ final class ArbiterClient {
     state = ArbiterState(endpoint: "\(settings.endpoints[0])")
   }
 
-  /// How long an answer may take: there is time for another member then before a lease is over.
+  /// The request timeout: a quarter of the lease, which leaves time to try another member before the lease expires.
   private var timeout: TimeAmount { TimeAmount(settings.span / 4) }
-  /// How long etcd's gRPC proxy may hold a renewal: it passes them on twice a second.
+  /// How long etcd's gRPC proxy may delay a lease renewal. It forwards renewals twice a second.
   private static let proxyDelay: Duration = .milliseconds(600)
-  /// The proxy takes a renewal that comes before it has put the last one away for part of that, and lets it miss a
-  /// turn.
+  /// The minimum pause after a lease renewal. etcd's gRPC proxy merges a renewal that follows sooner with the previous
+  /// one, and then forwards it a cycle late.
   private static let renewalGap: Duration = .milliseconds(50)
 
   func claim(_ claims: [LockRequest]) {
@@ -113,7 +113,7 @@ final class ArbiterClient {
     for surveyor in surveyors.values { surveyor.close(because: EtcdFault(text: "given up")) }
   }
 
-  /// Asks what is to be asked now.
+  /// Sends the etcd requests that are due, and sets the timer for the next ones.
   func goOn() {
     guard !isStopped else { return }
     let (orders, news) = claimant.advance(to: BootClock.now)
@@ -146,7 +146,8 @@ final class ArbiterClient {
         if session === self.session, let store = session.store { survey.note(store, at: member, now: now) }
         if order.request.isRenewal { renewedAt = now }
         state.warning = session.warning
-        // A lease is renewed also by an etcd that refuses all else, and no takeover waits for that.
+        // etcd renews leases even when it refuses everything else, and takeovers do not wait for renewals. So renewals
+        // do not count for the latency, and only a write clears the fault.
         note(
           latency: order.request.isRenewal ? nil : now - start,
           fault: order.request.triesToWrite ? nil : state.fault
@@ -155,15 +156,15 @@ final class ArbiterClient {
       case .failure(let fault):
         note(latency: nil, fault: fault.text)
         claimant.take(.failed, to: order.number, at: now)
-        // Another member may be better.
+        // Unless the error is a permanent refusal, another etcd member may succeed.
         if !fault.isRefusal { fail(session, fault) }
       }
       goOn()
     }
   }
 
-  /// Gives a session up, with all that was asked of it, unless the timers are cancelled by an answer. A renewal gets
-  /// more time from an endpoint that answers something else meanwhile.
+  /// Returns timers that close the etcd connection, failing all its requests, unless the response cancels them. A lease
+  /// renewal gets more time if the endpoint answers another request meanwhile.
   private func limitTime(of request: StoreRequest, on session: EtcdSession) -> [Scheduled<Void>] {
     var isAlive: Bool = false
     let fault = EtcdFault(text: "no answer within \(Duration(timeout).readable)")
@@ -197,7 +198,7 @@ final class ArbiterClient {
 
   // MARK: Which cluster
 
-  /// Why the member that is asked may not be; nil when it may.
+  /// Returns an error if the current endpoint belongs to the wrong etcd cluster, or nil if it may be used.
   private func objection(to store: StoreIdentity) -> EtcdFault? {
     let former: StoreIdentity? = survey.chosen
     let isAdmitted: Bool = survey.admit(store, at: member, now: BootClock.now)
@@ -232,7 +233,7 @@ final class ArbiterClient {
     tellSurvey()
   }
 
-  /// Tells the node and people what has changed about the clusters behind the endpoints.
+  /// Reports changes in the endpoints' cluster identities to the election and to the status display.
   private func tellSurvey() {
     guard let chosen = survey.chosen else { return }
     let news: ArbiterNews = .store(chosen, isUnanimous: survey.isUnanimous)
@@ -250,9 +251,9 @@ final class ArbiterClient {
     reportState(state)
   }
 
-  // MARK: Trouble
+  // MARK: Failures
 
-  /// Gives a connection up, and goes to the next member.
+  /// Closes a failed connection, and switches to the next etcd endpoint.
   private func fail(_ failed: EtcdSession, _ fault: EtcdFault) {
     guard failed === session, !isStopped else { return }
     session = nil
@@ -262,7 +263,7 @@ final class ArbiterClient {
     failed.close(because: fault)
   }
 
-  /// Tells how etcd does: at once what has changed, and else once in a while.
+  /// Updates the arbiter's state. A changed fault is reported at once, and other changes at most once a second.
   private func note(latency: Duration?, fault: String?) {
     let isNew = state.fault != fault
     state.failsSince = fault == nil ? nil : state.failsSince ?? BootClock.now

@@ -7,18 +7,18 @@ import NIOCore
 import NIOHPACK
 import Protocols
 
-/// Why etcd has not done what it was asked for, for people.
+/// The reason why a request to etcd failed, worded for the operator.
 package struct EtcdFault: Error, Hashable {
   package let text: String
-  /// Whether the same member would say the same again, though it is healthy.
+  /// Whether a healthy member refused the request, as for a missing permission, so that retrying would not help.
   var isRefusal = false
 }
 
-/// A connection to one member. Lives on one event loop.
+/// A connection to one member. Confined to one event loop.
 package final class EtcdConnection {
   package typealias Completion = (Result<ArraySlice<UInt8>, EtcdFault>) -> Void
 
-  /// The most bytes that one answer may have: a thousand groups take a tenth.
+  /// The size limit of one response in bytes. A thousand groups need a tenth of it.
   private static let maximumAnswer: Int = 4 << 20
 
   private struct Pending {
@@ -30,7 +30,7 @@ package final class EtcdConnection {
   private let client: GRPCClient
   private let authority: String
   private let isSecure: Bool
-  /// Why it is over; nil while it is not.
+  /// The reason why the connection was closed, or nil while it is open.
   private var ending: EtcdFault?
   private var pending: [Pending] = []
 
@@ -41,20 +41,20 @@ package final class EtcdConnection {
 
   var isUsable: Bool { client.takesCalls }
 
-  /// That the server's certificate ends soon; nil when it does not.
+  /// A warning about the server's certificate, such as that it expires soon, or nil.
   var warning: String? { client.tls?.warning }
 
   func open(on loop: any EventLoop, timeout: TimeAmount) { client.open(on: loop, timeout: timeout, report: handle) }
 
-  /// Fills the pipeline of a channel that is not connected yet.
+  /// Adds the handlers to the pipeline of a channel that is not connected yet.
   package func configure(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
     try client.configure(pipeline, report: handle)
   }
 
-  /// Calls a method; `completion` gets the message that comes back.
+  /// Calls a gRPC method, and passes the response message to `completion`.
   ///
-  /// - Parameter isStream: Whether the method takes any number of messages. This side then stays open until the answer
-  ///   is there: etcd's gRPC proxy drops what it has not answered when the client closes.
+  /// - Parameter isStream: Whether the method is a streaming one. The request stream then stays open until the response
+  ///   arrives, because etcd's gRPC proxy drops unanswered requests when the client closes it.
   package func call(_ method: String, _ message: [UInt8], isStream: Bool = false, _ completion: @escaping Completion) {
     if let ending { return completion(.failure(ending)) }
     let head: HPACKHeaders = GRPCCall.head(method, at: authority, overTLS: isSecure)
@@ -65,7 +65,7 @@ package final class EtcdConnection {
     client.start(call)
   }
 
-  /// Closes it; calls under way have failed.
+  /// Closes the connection, and fails all pending calls with `fault`.
   func close(because fault: EtcdFault) {
     guard ending == nil else { return }
     ending = fault
@@ -99,10 +99,10 @@ package final class EtcdConnection {
       if isLast { finish(pending[index].fault.map { .failure($0) } ?? Self.result(of: call, trailers: headers)) }
     case .data(isLast: true): finish(.failure(EtcdFault(text: "an answer without a status")))
     case .data(isLast: false):
-      // The status of a stream says nothing of its answer: the proxy calls every end a cancellation.
+      // A streaming call completes at its first message, because etcd's proxy gives every stream the status CANCELLED.
       guard call.isStream, pending[index].fault == nil, let content = try? ProtobufMessage.content(ofFrame: call.answer)
       else { return }
-      // Writing can end the connection, and with it all that is pending.
+      // The call is removed before `endRequest`, whose write can close the connection and fail all pending calls.
       let completion: Completion = pending.remove(at: index).completion
       call.endRequest()
       completion(.success(content))
@@ -125,10 +125,11 @@ package final class EtcdConnection {
 }
 
 extension EtcdFault {
-  /// In characters; the messages of etcd itself are shorter.
+  /// The length in characters at which error messages are truncated. etcd's own messages are shorter.
   private static let longestMessage = 160
 
-  /// What a gRPC status says, with the way out where there is one (server/etcdserver/api/v3rpc/rpctypes/error.go).
+  /// Translates a gRPC error from etcd into a message with a remedy, if one is known
+  /// (server/etcdserver/api/v3rpc/rpctypes/error.go).
   fileprivate init(status: Int?, message: String) {
     let name = status.map(GRPCStatus.name) ?? "no status"
     let text = message.isEmpty ? name : ReceivedText.shown(message, atMost: Self.longestMessage)
@@ -152,7 +153,7 @@ extension EtcdFault {
 }
 
 extension String {
-  /// With `%20` and the like as what they stand for, as gRPC encodes messages.
+  /// The string with percent escapes such as `%20` decoded, which gRPC uses in status messages.
   fileprivate var removingPercentEncoding: String {
     var bytes: [UInt8] = []
     var rest = Array(utf8)[...]

@@ -1,4 +1,4 @@
-// A connection to one endpoint, and which etcd cluster is behind it. Nothing is asked for a vote before that is known.
+// A connection to one etcd endpoint. Requests for votes are held back until the cluster behind it has been identified.
 
 import Base
 import Etcd
@@ -6,12 +6,12 @@ import Health
 import NIOCore
 import Protocols
 
-/// Asks one endpoint. Lives on one event loop.
+/// Identifies the etcd cluster behind one endpoint, and sends requests to it. Confined to one event loop.
 final class EtcdSession {
   typealias Completion = (Result<StoreAnswer, EtcdFault>) -> Void
 
   private enum Stage {
-    /// With what waits for that.
+    /// The etcd cluster's identity is not known yet, and these requests wait for it.
     case identifying([(request: StoreRequest, completion: Completion)])
     case open(StoreIdentity)
     case closed(EtcdFault)
@@ -27,14 +27,14 @@ final class EtcdSession {
     connection.open(on: loop, timeout: timeout)
   }
 
-  /// Whether it takes further requests.
   var isUsable: Bool { connection.isUsable }
-  /// That the server's certificate ends soon; nil when it does not.
+  /// A warning about the server's certificate, such as that it expires soon, or nil.
   var warning: String? { connection.warning }
-  /// The cluster that requests go to; nil before that is known, and after the end.
+  /// The identity of the etcd cluster. Nil until it is known, and after the connection has closed.
   var store: StoreIdentity? { if case .open(let store) = stage { store } else { nil } }
 
-  /// Finds out which cluster this is, and lets requests go there unless `objection` has one.
+  /// Identifies the etcd cluster and sends the queued requests, or closes the connection if `objection` returns an
+  /// error.
   func begin(unless objection: @escaping (StoreIdentity) -> EtcdFault?) {
     identify { [self] result in
       guard case .identifying(let waiting) = stage else { return }
@@ -56,7 +56,8 @@ final class EtcdSession {
       call(request) { result in
         switch result {
         case .failure(let fault): completion(.failure(fault))
-        // A proxy keeps the connection while what is behind it changes.
+        // Each reply's cluster id is checked, because the cluster behind a proxy can change while the connection stays
+        // open.
         case .success(let reply) where reply.cluster != nil && reply.cluster != store.cluster:
           completion(.failure(EtcdFault(text: "the endpoint answers for another etcd cluster than before")))
         case .success(let reply): completion(.success(reply.answer))
@@ -65,7 +66,7 @@ final class EtcdSession {
     }
   }
 
-  /// Closes it; requests under way have failed.
+  /// Closes the connection, and fails all pending requests with `fault`.
   func close(because fault: EtcdFault) {
     let former: Stage = stage
     stage = .closed(fault)
@@ -74,7 +75,8 @@ final class EtcdSession {
     for (_, completion) in waiting { completion(.failure(fault)) }
   }
 
-  /// Asks which cluster this is now. It is read before it is written, since an etcd that is full still renews leases.
+  /// Fetches the etcd cluster's identity: its id and a random marker key. The marker is written only if it is missing,
+  /// because an etcd that is full refuses writes but still renews leases.
   func identify(_ completion: @escaping (Result<StoreIdentity, EtcdFault>) -> Void) {
     call(.read(prefix: StoreIdentity.key(under: prefix))) { [self] result in
       switch result {
@@ -102,7 +104,7 @@ final class EtcdSession {
 
   private struct Reply {
     let answer: StoreAnswer
-    /// The cluster id in its header.
+    /// The cluster id in the header of etcd's response.
     let cluster: UInt64?
   }
 

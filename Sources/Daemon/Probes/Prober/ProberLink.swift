@@ -7,17 +7,17 @@ import NIOCore
 import NIOPosix
 import System
 
-/// A prober that was started, or a BGP speaker.
+/// A handle on a started child process: the prober or the BGP speaker.
 package struct StartedProber: Sendable {
   /// The stream to the prober. The receiver must close it.
   package let stream: Int32
-  /// Has it killed, without waiting. That may fail. To be called once.
+  /// Requests that the process be killed, without waiting or any guarantee of success. Call it only once.
   package let end: @Sendable () -> Void
 
   package init(stream: Int32, end: @escaping @Sendable () -> Void) { (self.stream, self.end) = (stream, end) }
 }
 
-/// The prober, whichever process that is at the time. Lives on one event loop.
+/// The agent's connection to the prober process, which it restarts as needed. Confined to one event loop.
 final class ProberLink {
   /// Starts a prober; may take some milliseconds.
   package typealias Start = @Sendable () throws(Errno) -> StartedProber
@@ -30,9 +30,9 @@ final class ProberLink {
   private var prober: StartedProber?
   private var pause: TimeAmount = .zero
   private var isStopped = false
-  /// Until when a prober that has said nothing yet may still be starting.
+  /// The end of the startup grace period, during which a silent prober is not treated as hung.
   private var startsUntil: NIODeadline = .distantPast
-  /// When the prober was to be killed.
+  /// When the kill of a hung prober was requested.
   private var killedAt: NIODeadline?
   /// Why the previous prober is gone.
   private var lastCause: String = ""
@@ -50,7 +50,7 @@ final class ProberLink {
 
   init(on loop: any EventLoop, start: @escaping Start) { (self.loop, self.start) = (loop, start) }
 
-  /// Has a client in the prober for one here.
+  /// Registers a client, creates its counterpart in the prober process, and returns the id that both use.
   func add(_ client: RemoteProbeClient) -> UInt32 {
     lastNumber &+= 1
     clients[lastNumber] = client
@@ -63,7 +63,7 @@ final class ProberLink {
     stream?.send(.close(number))
   }
 
-  /// Has the prober speak with an arbiter; with none when that is nil.
+  /// Tells the prober which etcd arbiter to use. Nil disconnects from the arbiter.
   func arbitrate(_ new: (identity: Claimant.Identity, etcd: EtcdSettings)?) {
     arbiter = new
     guard let new else { return send(.dismissArbiter) }
@@ -77,11 +77,11 @@ final class ProberLink {
 
   func send(_ message: ProberMessage) { stream?.send(message) }
 
-  /// Has a prober killed whose answer is overdue, and returns why there is none. The next one starts only when this one is
-  /// gone: two would hold and release the same votes in etcd.
+  /// Kills a prober whose answer is overdue, and returns the reason for the missing answer. The next prober starts only
+  /// after this one has exited, because two would hold and release the same votes in etcd.
   fileprivate func replaceIfHung() -> String {
     guard stream != nil else { return lastCause }
-    // On a busy host a start can outlast a short probe timeout, and the next prober's would too.
+    // On a busy host, startup can outlast a short probe timeout. Killing the prober would not help the next one.
     guard now >= startsUntil else { return "the prober is still starting" }
     if let hung: StartedProber = prober.take() {
       hung.end()
@@ -98,9 +98,9 @@ final class ProberLink {
     prober.take()?.end()
   }
 
-  // MARK: One prober after the other
+  // MARK: Starting and replacing the prober
 
-  /// Starts one on a thread of its own. What is said to it meanwhile waits.
+  /// Starts a prober process from a side thread. Messages to it are buffered until it is connected.
   private func begin() {
     let stream = ProberStream(on: loop) { [weak self] in
       self?.take($0)
@@ -173,7 +173,7 @@ final class ProberLink {
   }
 }
 
-/// A probe's client whose connections are the prober's. Lives on one event loop.
+/// A proxy for a probe client that runs in the prober process. Confined to one event loop.
 final class RemoteProbeClient: ProbeClient {
   var onStep: ((String) -> Void)?
   private let kind: ProbeSpecification.Kind
@@ -184,10 +184,10 @@ final class RemoteProbeClient: ProbeClient {
   /// Whether an attempt is under way.
   private var isAsking = false
   private let failsWithoutProber: Bool
-  /// The first attempt since the last result that no prober has answered.
+  /// When the prober first left an attempt unanswered, or nil if a result has arrived since.
   private var unansweredSince: NIODeadline?
 
-  /// How long the verdict outlives its prober, so that a replacement moves nothing.
+  /// How long the probe keeps its verdict without a working prober, so that restarting the prober moves no VIPs.
   private static let grace: TimeAmount = .seconds(5)
 
   init(
@@ -205,11 +205,11 @@ final class RemoteProbeClient: ProbeClient {
     .open(number, kind, timeout: .nanoseconds(timeout.nanoseconds))
   }
 
-  /// The message for the attempt that is under way.
+  /// The message that requests the current attempt from the prober, or nil if no attempt is pending.
   fileprivate var question: ProberMessage? { isAsking ? .ask(number, isWatched: onStep != nil) : nil }
 
   func ask() {
-    // It is asked again only when twice the timeout is over: a prober that hangs.
+    // The scheduler repeats a pending request only after twice the timeout, which means that the prober hangs.
     if isAsking { return reportSilence(link.replaceIfHung()) }
     isAsking = true
     if let question { link.send(question) }
@@ -217,7 +217,7 @@ final class RemoteProbeClient: ProbeClient {
 
   func stop() { link.remove(number) }
 
-  /// Messages to a prober that hangs would pile up.
+  /// Tells the prober to release idle connections, unless it is unresponsive, in which case the messages would pile up.
   func yield() { if unansweredSince == nil { link.send(.yield(number)) } }
 
   fileprivate func take(_ result: ProbeResult) {
@@ -231,7 +231,8 @@ final class RemoteProbeClient: ProbeClient {
     reportSilence(cause)
   }
 
-  /// Nothing is known of the service, but a verdict that stayed for good would keep the VIPs on a dead one.
+  /// Reports an attempt that the prober did not answer. With `failsWithoutProber` it fails after the grace period,
+  /// because a verdict frozen for good could keep the VIPs on a dead service.
   private func reportSilence(_ cause: String) {
     let since: NIODeadline = unansweredSince ?? link.now
     unansweredSince = since

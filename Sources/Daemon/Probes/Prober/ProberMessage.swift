@@ -7,21 +7,21 @@ import FoundationEssentials
 import Health
 import NIOCore
 
-/// One message; each client of a probe has a number.
+/// A message between agent and prober. The `UInt32` values identify a probe's client.
 package enum ProberMessage: Codable, Hashable {
-  // To the prober.
-  /// There is a client more.
+  // Messages from the agent to the prober.
+  /// Create a client for a probe under this id.
   case open(UInt32, ProbeSpecification.Kind, timeout: Duration)
   /// Make an attempt, and report its steps if `isWatched`.
   case ask(UInt32, isWatched: Bool)
-  /// Let go of what is held between two attempts.
+  /// Release the resources that the client holds between attempts, such as an idle connection.
   case yield(UInt32)
   case close(UInt32)
-  /// Speak with this arbiter for a node, or with none any more.
+  /// Connect to this etcd arbiter on behalf of the given node.
   case arbitrate(Claimant.Identity, EtcdSettings)
   case dismissArbiter
   case claim([LockRequest])
-  // To the agent.
+  // Messages from the prober to the agent.
   case result(UInt32, ProbeResult)
   case step(UInt32, String)
   case arbiterNews([ArbiterNews])
@@ -31,14 +31,14 @@ package enum ProberMessage: Codable, Hashable {
     case json, ask, watchedAsk, passed, gone
   }
 
-  /// What is found of a service that has crashed, while clients wait. Swift's runtime would search for milliseconds
-  /// when one of them is first written as JSON, and again when it is read.
+  /// The results that indicate a crashed service, encoded by index because they are urgent. Swift's runtime would spend
+  /// milliseconds on type lookups when first encoding one as JSON, and again when decoding it.
   private static let gone = [
     ProbeOutcome.refused, .gone(saidGoodbye: false), .gone(saidGoodbye: true), .reset, .closed,
   ]
   .flatMap { [ProbeResult(outcome: $0), ProbeResult(outcome: $0, isDecisive: true)] }
 
-  /// Reads one message; throws when it is none.
+  /// Decodes one message, and throws if it is malformed.
   package init(_ bytes: inout ByteBuffer) throws {
     let kind = bytes.readInteger(as: UInt8.self).flatMap(Kind.init)
     if kind == .json {
@@ -86,16 +86,17 @@ package enum ProberMessage: Codable, Hashable {
   }
 }
 
-/// The stream between agent and prober makes no sense.
+/// A protocol error on the stream between agent and prober.
 enum ProberFault: Error {
   case malformed
 }
 
-/// Either end of the stream. Batches the messages of one loop turn. Lives on one event loop.
+/// Either end of the stream. Batches the messages of one loop turn. Confined to one event loop.
 package final class ProberStream: ChannelInboundHandler {
   package typealias InboundIn = ByteBuffer
 
-  /// The most bytes of one message: far more than the news of all groups that a configuration can have.
+  /// The size limit of one message in bytes, far above the arbiter's updates for the most groups that can be
+  /// configured.
   package static let largestMessage = 16 << 20
 
   private let loop: any EventLoop
@@ -106,16 +107,16 @@ package final class ProberStream: ChannelInboundHandler {
   private var outgoing = ByteBuffer()
   private var isFlushing = false
 
-  /// - Parameter ended: Called once when nothing comes any more.
+  /// - Parameter ended: Called once when the stream has closed.
   package init(on loop: any EventLoop, take: @escaping (ProberMessage) -> Void, ended: @escaping () -> Void) {
     self.loop = loop
     self.take = take
     self.ended = ended
   }
 
-  /// Sends a message, at once when there is a connection, and as soon as there is one otherwise.
+  /// Queues a message. It is written at the end of this event loop iteration, or once the stream is connected.
   func send(_ message: ProberMessage) {
-    // What has no JSON, a number that is none, no configuration has.
+    // Encoding fails only for NaN, which no configuration contains.
     _ = try? outgoing.writeLengthPrefixed(as: UInt32.self) { buffer in
       let start = buffer.writerIndex
       try message.write(into: &buffer)

@@ -9,14 +9,14 @@ import NIOPosix
 import System
 
 package enum ProberProcess {
-  /// What `ps -e` and `top` show.
+  /// The process name that `ps -e` and `top` show.
   package static let name = "baton-prober"
 
-  /// Probes until the agent is gone.
+  /// Runs the prober's main loop until the agent closes the connection.
   ///
   /// - Parameters:
   ///   - stream: The connection to the agent.
-  ///   - line: The connection to the helper, for files of probes that only root may read; nil where there is none.
+  ///   - line: The connection to the helper, which opens files that only root may read, or nil if there is no helper.
   package static func run(stream: Int32, line: Int32?) throws {
     set_thread_name(name)
     signal(SIGPIPE, SIG_IGN)
@@ -47,12 +47,13 @@ package enum ProberProcess {
       }
       .takingOwnershipOfDescriptor(inputOutput: stream)
       .whenFailure { isOver.fail($0) }
-    // By then the first questions were asked, and what they need is known.
+    // After a second the first attempts have run, so the code pages that only startup needed can be released.
     loop.scheduleTask(in: .seconds(1)) { Memory.releaseProgramText() }
     try isOver.futureResult.wait()
   }
 
-  /// A prober whose helper is gone could not read a renewed certificate. The agent has another one started.
+  /// Exits when the helper does, since the prober could not read a renewed certificate without it. The agent restarts
+  /// it.
   private static func endWithHelper(_ line: Int32) {
     SideThread.start {
       var look = pollfd(fd: line, events: 0, revents: 0)
@@ -70,12 +71,12 @@ package enum ProberProcess {
       let user = users?.user(name) ?? users?.user("nobody")
       // 65534 is the conventional id of the user `nobody`.
       if become_user(user?.id ?? 65_534, user?.group ?? 65_534, nil, 0, 0) != 0 {
-        // A container in which root may not become another user.
+        // In a container that forbids changing the user, the process stays root and drops all capabilities.
         guard keep_capabilities(0) == 0 else { throw .last("give up capabilities") }
       }
     }
     if forbid_programs() != 0 {
-      // A kernel or container without such filters. The services must be asked all the same.
+      // The kernel or container does not support seccomp filters. Probing must continue, so this is only a warning.
       let complaint = "\(SystemError.last("give up the right to start programs")); this process goes on with it\n"
       _ = try? WholeFile.write(complaint.utf8, to: STDERR_FILENO)
     }
@@ -101,7 +102,7 @@ package enum ProberProcess {
     }
   }
 
-  /// What concerns the arbiter goes to a thread of its own, where no service holds it up.
+  /// Handles the messages for the etcd arbiter, whose client has its own thread so that no probed service can delay it.
   private static func answer(
     _ message: ProberMessage,
     on loop: any EventLoop,

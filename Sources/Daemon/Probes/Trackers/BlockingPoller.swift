@@ -1,24 +1,23 @@
-// Work that may hang, such as a question about a file system whose server is gone: on a thread of its own, and given
-// up after a time. A call that hangs in the kernel cannot be ended, so its thread is left behind until it returns, and
-// no second one joins it.
+// Runs checks that may block, such as statvfs on a dead NFS mount, on a separate thread with a timeout. A call that
+// hangs in the kernel cannot be cancelled, so its thread is abandoned, and no second thread starts until it returns.
 
 import Health
 import NIOCore
 import Synchronization
 import System
 
-/// One look after another, each on a thread of its own: at every tick, and off schedule on news. Lives on one event
-/// loop.
+/// Runs a blocking check on a side thread, one at a time: at each probe interval, and after change notifications.
+/// Confined to one event loop.
 final class BlockingPoller<Reading: Sendable> {
-  /// Why a look was taken.
+  /// The trigger of a check.
   enum Occasion {
-    /// It was time.
+    /// The probe's regular interval.
     case tick
-    /// Something has changed.
+    /// A change notification, such as an inotify event or a process exit.
     case news
   }
 
-  /// Starts a thread; false when there is none to be had.
+  /// Starts a thread, and returns false if none can be created.
   typealias StartThread = (@escaping @Sendable () -> Void) -> Bool
 
   private let loop: any EventLoop
@@ -35,9 +34,9 @@ final class BlockingPoller<Reading: Sendable> {
   private var looksOnNews = 0
 
   /// - Parameters:
-  ///   - prepare: Makes the work of one look, on the loop.
-  ///   - startThread: Starts the thread of a look.
-  ///   - then: Takes what was seen, or why nothing was, on the loop.
+  ///   - prepare: Called on the event loop; returns the closure that performs one check.
+  ///   - startThread: Starts the thread for a check.
+  ///   - then: Receives the check's result or error, on the event loop.
   init(
     timeout: TimeAmount,
     on loop: any EventLoop,
@@ -52,21 +51,21 @@ final class BlockingPoller<Reading: Sendable> {
     self.then = then
   }
 
-  /// Looks now; if a look is under way, its result counts for the tick.
+  /// Starts the regular check. If a check is already running, its result counts as the regular one.
   func tick() {
     looksOnNews = 0
     if occasion == nil { look(.tick) } else { occasion = .tick }
   }
 
-  /// Looks off schedule: at once a few times within an interval, then after pauses that double, so that what changes
-  /// without end costs a dozen looks per interval.
+  /// Starts an unscheduled check after a change notification. The first few in an interval start at once, and then the
+  /// delay doubles, so that constant changes cost only about a dozen checks per interval.
   func news() {
     guard pause == nil else { return }
     guard occasion == nil else {
       hasMoreNews = true
       return
     }
-    // While one hangs, the ticks say so.
+    // While an earlier check hangs, notifications are ignored; the regular checks report the timeout.
     guard !isThreadOut else { return }
     let delay: TimeAmount = looksOnNews < 4 ? .zero : .milliseconds(1 << min(Int64(looksOnNews) - 4, 20))
     looksOnNews += 1
@@ -78,7 +77,7 @@ final class BlockingPoller<Reading: Sendable> {
     }
   }
 
-  /// Ends everything; nothing is told afterwards.
+  /// Stops polling. No result is delivered afterwards.
   func stop() {
     isStopped.raise()
     deadline?.cancel()
@@ -89,7 +88,7 @@ final class BlockingPoller<Reading: Sendable> {
   private func look(_ occasion: Occasion) {
     guard !isStopped.isRaised else { return }
     self.occasion = occasion
-    // The thread of an earlier look hangs still.
+    // The thread of an earlier check still hangs, so this check times out without starting another.
     guard !isThreadOut else { return finish(.failure(.timeout)) }
     deadline = loop.assumeIsolated().scheduleTask(in: timeout) { [weak self] in self?.finish(.failure(.timeout)) }
     let work = prepare()
@@ -121,17 +120,16 @@ final class BlockingPoller<Reading: Sendable> {
   }
 }
 
-/// Why a look saw nothing.
+/// The reason why a check produced no result.
 struct PollError: Error, Hashable {
   let outcome: ProbeOutcome
 
-  /// It took too long.
   static let timeout = PollError(outcome: .timeout(.answer))
-  /// The system would not give one more thread.
+  /// No thread could be created for the check.
   static let noThread = PollError(outcome: .notAsked("no thread available"))
 }
 
-/// Raised once, seen from every thread.
+/// An atomic flag that is set once and can be read from any thread.
 private final class StopFlag: Sendable {
   private let state = Atomic(false)
 

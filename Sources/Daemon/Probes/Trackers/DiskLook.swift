@@ -1,18 +1,18 @@
-// Room on a file system, and whether it takes writes; nothing is ever written.
+// Checks a file system's free space and whether it is writable, without writing anything.
 //
-// Whether it is read-only is asked of the mounted file system itself (its own options in proc_pid_mountinfo(5)), not of
-// the way in which it is seen from here: that is read-only everywhere for a service that systemd protects, and only an
-// error or `mount -o remount,ro` makes the file system so.
+// The read-only state comes from the superblock options in proc_pid_mountinfo(5), not from the mount options. Under
+// systemd's sandboxing every mount looks read-only, whereas the superblock becomes so only through an error or
+// `mount -o remount,ro`.
 
 import CLinux
 import Glibc
 import Health
 import System
 
-/// Looks at a file system; may hang with it.
+/// Checks a file system's free space and read-only state. Blocks if the file system hangs.
 func look(at watch: DiskWatch) -> ProbeOutcome {
   timed {
-    // No permission to read is needed, and whatever is asked next is asked of the same file system.
+    // O_PATH needs no read permission, and the descriptor ensures that all following checks see the same file system.
     let number: Int32
     do throws(Errno) { number = try openFile(watch.path, O_PATH) } catch {
       return .unseen("cannot stat \(watch.path)", error)
@@ -33,7 +33,7 @@ func look(at watch: DiskWatch) -> ProbeOutcome {
   }
 }
 
-/// How full a file system is, as df(1) counts: what is kept for root is neither used nor free.
+/// A file system's usage as df(1) counts it: blocks reserved for root are neither used nor free.
 struct Room {
   let used: UInt64
   let free: UInt64
@@ -49,7 +49,7 @@ struct Room {
     freeFiles = UInt64(status.f_favail)
   }
 
-  /// What is wrong where this much is wanted; nil when nothing is.
+  /// Returns a failure if less than `wanted` is free, or nil. A percentage applies to inodes as well as to blocks.
   func fault(of path: String, wanting wanted: DiskWatch.Room) -> ProbeOutcome? {
     switch wanted {
     case .bytes(let bytes):
@@ -66,7 +66,7 @@ struct Room {
     }
   }
 
-  /// Nil where there is nothing to count, as on a file system without a fixed number of inodes.
+  /// Returns nil if the total is zero, as for the inodes of a file system that allocates them dynamically.
   private static func percentUsed(_ used: UInt64, _ free: UInt64) -> Double? {
     used + free == 0 ? nil : Double(used) / (Double(used) + Double(free)) * 100
   }
@@ -74,7 +74,7 @@ struct Room {
 
 /// The mount that an open file belongs to.
 private enum Mount {
-  /// Whether its file system is read-only; nil when the kernel does not list it.
+  /// Returns whether the descriptor's file system is read-only, or nil if mountinfo does not list its mount.
   static func isReadOnly(_ descriptor: Int32) -> Bool? {
     guard let information = text("/proc/thread-self/fdinfo/\(descriptor)"),
       let line = information.split(separator: "\n").first(where: { $0.hasPrefix("mnt_id:") }),
@@ -82,11 +82,11 @@ private enum Mount {
       let mounts = text("/proc/thread-self/mountinfo"),
       let mount = mounts.split(separator: "\n").first(where: { $0.hasPrefix("\(identity) ") })
     else { return nil }
-    // The last field are the file system's own options.
+    // The last field of a mountinfo line holds the superblock options.
     return mount.split(separator: " ").last?.split(separator: ",").contains("ro")
   }
 
-  /// A file of the kernel's, up to 4 MiB.
+  /// Reads up to 4 MiB of a file in /proc. Returns nil on an error.
   private static func text(_ path: String) -> String? {
     let number = open(path, O_RDONLY | O_CLOEXEC)
     guard number >= 0 else { return nil }

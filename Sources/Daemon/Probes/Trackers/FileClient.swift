@@ -1,5 +1,5 @@
-// A file's number, or its presence. The directory is watched rather than the file (inotify(7)), because a careful
-// writer replaces a file by renaming another onto it, and because a file may not be there yet.
+// Watches a file's existence or the number in it. inotify(7) watches the directory rather than the file, because a
+// careful writer replaces a file by renaming another onto it, and because the file may not exist yet.
 
 import CLinux
 import Glibc
@@ -7,7 +7,7 @@ import Health
 import NIOCore
 import System
 
-/// Watches one file. Lives on one event loop.
+/// Watches one file. Confined to one event loop.
 final class FileClient: ProbeClient {
   var onStep: ((String) -> Void)?
 
@@ -55,7 +55,7 @@ final class FileClient: ProbeClient {
     }
   }
 
-  /// Where there is no directory to watch, the ticks do alone until there is one.
+  /// Sets up inotify on the file's directory. If that fails, only polling works until a later attempt succeeds.
   private func subscribe() {
     guard watched == nil else { return }
     do throws(Errno) {
@@ -85,13 +85,13 @@ final class FileClient: ProbeClient {
   }
 }
 
-/// What happens to one name in its directory.
+/// The inotify events for one file name in a directory.
 private final class DirectoryEvents {
   enum News {
     case nothing
-    /// The file came, went, or was written.
+    /// The file was created, deleted, renamed or written.
     case touched
-    /// The directory itself went.
+    /// The watched directory was deleted, moved or unmounted.
     case gone
   }
 
@@ -112,7 +112,7 @@ private final class DirectoryEvents {
 
   var descriptor: Int32 { inotify.number }
 
-  /// Reads what waits, up to a few hundred events; more of them wake the client again.
+  /// Reads up to a few hundred pending inotify events. If more remain, the descriptor wakes the client again.
   func read() -> News {
     var news = News.nothing
     for _ in 0..<8 {
@@ -137,8 +137,8 @@ private final class DirectoryEvents {
   }
 }
 
-/// Looks at a file; may hang with its file system. Decisive is what could be seen: that a file is there, or is not.
-/// What is in it may be half written.
+/// Checks a file, and blocks if its file system hangs. A failed existence check is decisive (it can bypass `fall`), but
+/// bad content is not, because the file may be half written.
 func look(at watch: FileWatch) -> ProbeResult {
   var weight = 0
   var isDecisive = false

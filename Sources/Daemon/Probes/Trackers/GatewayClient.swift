@@ -1,7 +1,7 @@
-// Is this host cut off from its network? It is when too few of its gateways answer.
+// Detects that this host is cut off from its network, which is when too few of its gateways answer.
 //
-// A packet may be lost, so within one attempt each target that is silent is asked three times, a third of the timeout
-// apart; the attempt passes as soon as enough have answered, and fails when its time is up.
+// To tolerate packet loss, each silent target is tried three times per attempt, a third of the timeout apart. The
+// attempt passes as soon as enough targets have answered, and fails at the timeout.
 
 import Base
 import Glibc
@@ -10,11 +10,11 @@ import LinuxNetwork
 import NIOCore
 import System
 
-/// Asks gateways whether they are there. Lives on one event loop.
+/// Probes gateways by ARP, neighbour discovery or ping. Confined to one event loop.
 final class GatewayClient: ProbeClient {
   var onStep: ((String) -> Void)?
 
-  /// How often a silent target is asked in one attempt.
+  /// The number of requests sent to a silent target in one attempt.
   private static let questions = 3
 
   private let watch: GatewayWatch
@@ -96,7 +96,7 @@ final class GatewayClient: ProbeClient {
     report(ProbeResult(outcome: .unmet(Self.words(for: silent.map { ($0.address, $0.fault) }, answered: count, watch))))
   }
 
-  /// `192.0.2.1 and 192.0.2.2 do not answer (0 of 2)`, with the cause where the question could not even be sent.
+  /// Returns a message like `192.0.2.1 and 192.0.2.2 do not answer (0 of 2)`, with the error of any failed send.
   static func words(for silent: [(IPAddress, String?)], answered count: Int, _ watch: GatewayWatch) -> String {
     let tally =
       "(\(count) of \(watch.targets.count)"
@@ -115,9 +115,9 @@ final class GatewayClient: ProbeClient {
 private final class Target {
   let address: IPAddress
   private(set) var isAnswered = false
-  /// Why it could not be asked; nil when it could.
+  /// The error that prevented sending to this gateway, or nil.
   private(set) var fault: String?
-  /// What this host had run out of, if that was the cause.
+  /// The send error, if it was a shortage of local resources such as file descriptors.
   private(set) var shortage: Errno?
 
   private let watch: GatewayWatch
@@ -133,7 +133,7 @@ private final class Target {
     self.onAnswer = onAnswer
   }
 
-  /// Asks; where that is impossible now, it may be possible the next time.
+  /// Sends one request to the gateway. An error is only recorded, because the next try may succeed.
   func ask() {
     do throws(Errno) {
       if inquiry == nil {
@@ -145,7 +145,7 @@ private final class Target {
       try inquiry?.ask()
       (fault, shortage) = (nil, nil)
     } catch {
-      // ENOBUFS is what a link without a carrier answers here.
+      // ENOBUFS does not count as a local shortage, because sending on a link without a carrier returns it.
       (fault, shortage) = ("\(error)", error.isShortage && error.code != ENOBUFS ? error : nil)
     }
   }

@@ -1,14 +1,14 @@
-// The interface's carrier: the kernel tells of a change at once, and after the debounce it is a verdict.
+// Watches an interface's carrier through netlink events. A change becomes the verdict after the debounce time.
 //
-// A carrier change that reverts within the debounce time is ignored. The table is also read at every tick, in case an
-// event was lost.
+// A carrier change that reverts within the debounce time is ignored. The link table is also read at every probe
+// interval, in case an event was lost.
 
 import Health
 import LinuxNetwork
 import NIOCore
 import System
 
-/// Watches one interface. Lives on one event loop.
+/// Watches one interface. Confined to one event loop.
 final class InterfaceClient: ProbeClient {
   var onStep: ((String) -> Void)?
 
@@ -17,9 +17,9 @@ final class InterfaceClient: ProbeClient {
   private let report: (ProbeResult) -> Void
   private var monitor: NetworkMonitor?
   private var watched: WatchedDescriptor?
-  /// What was seen last: what is wrong, or nil.
+  /// The interface's latest fault before debouncing, or nil if the interface is up.
   private var seen: String?
-  /// What counts: what was seen for as long as the debounce. Nil before the first look.
+  /// The debounced fault: `.some(nil)` if the interface is up, and nil before the first check.
   private var settled: String??
   private var settling: Scheduled<Void>?
 
@@ -48,7 +48,7 @@ final class InterfaceClient: ProbeClient {
     monitor = nil
   }
 
-  /// Why no packets pass; nil when they do.
+  /// Returns the reason why the interface cannot carry traffic, or nil if it is up.
   static func fault(of link: Link?, named name: String) -> String? {
     guard let link else { return "there is no interface \(name)" }
     if link.isUp { return nil }
@@ -56,7 +56,7 @@ final class InterfaceClient: ProbeClient {
     return link.hasCarrier ? "\(name) is not operational" : "\(name) has no carrier"
   }
 
-  /// Where the kernel refuses, the ticks do alone.
+  /// Subscribes to netlink link events. If that fails, the probe relies on polling.
   private func subscribe() {
     guard watched == nil else { return }
     do {
@@ -73,7 +73,7 @@ final class InterfaceClient: ProbeClient {
     do throws(SystemError) {
       events = try monitor?.readEvents() ?? []
     } catch {
-      // The socket is of no use any more; the next tick opens another.
+      // The netlink socket is unusable after an error. The next attempt opens a new one.
       watched?.stop()
       watched = nil
       monitor = nil
@@ -99,7 +99,7 @@ final class InterfaceClient: ProbeClient {
       return
     }
     guard (fault == nil) != (settled == nil) else {
-      // As it counts already, perhaps in other words.
+      // The up or down state equals the debounced one, so a pending change is cancelled and only the message updated.
       settling?.cancel()
       settling = nil
       self.settled = .some(fault)

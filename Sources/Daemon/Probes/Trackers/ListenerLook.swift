@@ -1,5 +1,5 @@
-// Does something listen? The kernel lists the sockets bound to one port, which costs the same however many connections
-// there are.
+// Checks that a socket listens on a port. The kernel lists only the sockets bound to that port, so the cost does not
+// depend on the number of connections.
 
 import Health
 import LinuxNetwork

@@ -1,14 +1,14 @@
-// Processes that must run. A descriptor on each (pidfd_open(2)) tells of its exit at once; then it is looked whether
-// others took its place, and if not, that is a verdict: there is nothing to wait for. Where others are about to, as in
-// a pool whose members are replaced now and then, the debounce gives them the time.
+// Watches processes that must run. A pidfd (pidfd_open(2)) reports each exit at once. The client then searches for a
+// replacement, and fails the probe immediately if there is none. The debounce time allows for replacements that start a
+// little later, as in a worker pool.
 //
-// While all that must run do, nothing is searched for. Only when one is missing, /proc is read.
+// /proc is scanned only while a required process is missing.
 
 import Health
 import NIOCore
 import System
 
-/// Watches processes. Lives on one event loop.
+/// Watches processes. Confined to one event loop.
 final class ProcessClient: ProbeClient {
   var onStep: ((String) -> Void)?
 
@@ -17,12 +17,12 @@ final class ProcessClient: ProbeClient {
   private let report: (ProbeResult) -> Void
   private var poller: BlockingPoller<ProcessLook.Reading>?
   private var running: [Int32: Running] = [:]
-  /// Whether what counts is that all run.
+  /// The debounced state: whether all required processes count as running.
   private var isHealthy = false
-  /// The end of the time in which what is missing may be made up for.
+  /// The debounce timer, which gives a missing process time to be replaced.
   private var settling: Scheduled<Void>?
 
-  /// A process that ran when it was last heard of.
+  /// A watched process whose exit has not been reported yet.
   private struct Running {
     let process: ProcessHandle
     let watched: WatchedDescriptor
@@ -82,12 +82,12 @@ final class ProcessClient: ProbeClient {
     switch (fault, occasion) {
     case (let fault?, _): report(ProbeResult(outcome: .unmet(fault), isDecisive: occasion == .news))
     case (nil, .tick): report(ProbeResult(outcome: .passed(reading.duration)))
-    // Another took its place, or may yet. `rise` counts ticks, however often that happens.
+    // A process exited but was or may still be replaced. No success is reported, so that `rise` counts only intervals.
     case (nil, .news): break
     }
   }
 
-  /// What counts of what was seen: a loss only when it has lasted.
+  /// Applies the debounce: returns the fault only once a process has been missing for the debounce time.
   private func judge(_ fault: String?) -> String? {
     guard let fault else {
       settling?.cancel()

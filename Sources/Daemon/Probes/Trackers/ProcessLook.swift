@@ -1,4 +1,4 @@
-// Finds processes in /proc, and holds each by a descriptor, so that its number cannot come to mean another one.
+// Finds processes in /proc, and holds a pidfd for each so that PID reuse cannot be mistaken for the same process.
 
 import Base
 import CLinux
@@ -7,9 +7,9 @@ import Health
 import NIOCore
 import System
 
-/// A process, held by a descriptor.
+/// A process, referenced by a pidfd.
 final class ProcessHandle: Sendable {
-  /// Its number, which means this process as long as that runs.
+  /// The PID, which identifies this process only while it runs.
   let number: Int32
   private let file: OwnedDescriptor
 
@@ -22,37 +22,35 @@ final class ProcessHandle: Sendable {
     guard runs else { return nil }
   }
 
-  /// Readable from the end of the process on.
+  /// The pidfd, which becomes readable when the process exits.
   var descriptor: Int32 { file.number }
 
-  /// Whether it has not ended.
   var runs: Bool {
     var question = pollfd(fd: file.number, events: Int16(POLLIN), revents: 0)
     return poll(&question, 1, 0) == 0
   }
 
-  /// Its name as the kernel keeps it; nil when it has ended.
+  /// The process name from /proc/PID/comm, or nil if the process has exited.
   var name: String? {
     let name = (try? SmallFile.read("/proc/\(number)/comm")) ?? nil
-    // If it runs now, the file was its own.
+    // If the process is still running after the read, its PID was not reused, so the name is its own.
     return runs ? name : nil
   }
 }
 
 enum ProcessLook {
-  /// What a look found.
+  /// The result of one search for the watched processes.
   struct Reading: Sendable {
     /// The required processes that are running.
     var processes: [ProcessHandle] = []
-    /// What is wrong; nil when nothing is.
+    /// The reason why the check failed, or nil if all required processes are running.
     var fault: String?
-    /// How long it took.
     var duration: Duration = .zero
-    /// Why what is missing may only not have been seen; nil when it was looked for.
+    /// Set if a shortage of file descriptors may have hidden a running process, which makes `fault` unreliable.
     var shortage: Errno?
   }
 
-  /// Looks for the processes that must run, no more of them than that.
+  /// Searches for the watched processes, and stops once the required number is found.
   ///
   /// - Parameter known: The process handles that are already open.
   static func look(for watch: ProcessWatch, known: [Int32: ProcessHandle]) -> Reading {
@@ -62,7 +60,7 @@ enum ProcessLook {
       case .pidFile(let path, let name): look(in: path, name: name, known: known)
       case .name(let name, let minimum): look(for: name, minimum: minimum, known: known)
       }
-    // At once a look has open the directory, a file in it, and the process.
+    // A search needs three descriptors at once: /proc, a file in it, and a pidfd.
     if reading.fault != nil { reading.shortage = FileLimit.refusal(of: 3).flatMap { $0.isShortage ? $0 : nil } }
     reading.duration = .nanoseconds((NIODeadline.now() - start).nanoseconds)
     return reading

@@ -4,13 +4,13 @@ import Glibc
 import System
 
 enum SmallFile {
-  /// The most that is read; more than that is no small file, and what is cut off then makes its content unreadable.
+  /// The maximum number of bytes read. The rest of a longer file is ignored.
   private static let limit = 64
 
-  /// The file's text without blanks and line ends around it, what is not printable ASCII replaced by `?`; nil when
-  /// there is no such file.
+  /// Returns the file's text with surrounding whitespace trimmed and each byte that is not printable ASCII replaced by
+  /// `?`, or nil if the file does not exist.
   ///
-  /// - Throws: EINVAL for what is no regular file.
+  /// - Throws: EINVAL if the path is not a regular file.
   static func read(_ path: String) throws(Errno) -> String? {
     let number: Int32
     do throws(Errno) {

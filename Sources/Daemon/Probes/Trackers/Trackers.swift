@@ -1,12 +1,11 @@
-// The clients of probes that watch: one for each kind, made when the configuration asks for it. What no probe asks for
-// costs nothing.
+// Creates the clients of probes that watch the host. Kinds that are not configured use no resources.
 
 import Base
 import Health
 import NIOCore
 
 package enum Trackers {
-  /// Makes the client for what is to be watched: what a `ProbeRunner` is given.
+  /// Creates the client for each kind of `Watch`. This factory is passed to `ProbeRunner`.
   package static let client: WatchClients = { watch, timeout, loop, report in
     switch watch {
     case .process(let watch): ProcessClient(watch, timeout: timeout, on: loop, report: report)
@@ -21,7 +20,7 @@ package enum Trackers {
   }
 }
 
-/// Looks at every tick, on a side thread, and reports what it saw. Lives on one event loop.
+/// Runs a blocking check on a side thread at each probe interval, and reports the outcome. Confined to one event loop.
 final class PollingClient: ProbeClient {
   var onStep: ((String) -> Void)?
   private var poller: BlockingPoller<ProbeOutcome>?
@@ -50,7 +49,7 @@ final class PollingClient: ProbeClient {
   func stop() { poller?.stop() }
 }
 
-/// The time that a look took, which is what a watching probe has for a latency.
+/// Runs a check and returns its failure, or, if it returns nil, a success with the elapsed time as the latency.
 func timed(_ look: () -> ProbeOutcome?) -> ProbeOutcome {
   let start = NIODeadline.now()
   return look() ?? .passed(.nanoseconds((NIODeadline.now() - start).nanoseconds))

@@ -1,6 +1,6 @@
-// The kernel's way of telling: a descriptor becomes readable. NIO reads what it watches, which an exited process's
-// descriptor does not allow, so one thread of the process waits in epoll(7) for all that is watched and wakes the
-// client's loop. It starts with the first watched descriptor.
+// Notifies an event loop when a file descriptor becomes readable. NIO reads from the descriptors that it watches, which
+// a pidfd does not allow. So one shared thread waits in epoll(7) and wakes the client's loop. The thread starts with
+// the first watched descriptor.
 
 import CLinux
 import Glibc
@@ -8,7 +8,7 @@ import NIOCore
 import Synchronization
 import System
 
-/// A descriptor of which its owner is told whenever it is readable. Lives on one event loop.
+/// Calls its owner whenever a file descriptor is readable. Confined to one event loop.
 final class WatchedDescriptor {
   private let number: Int32
   private let onReadable: () -> Void
@@ -21,7 +21,7 @@ final class WatchedDescriptor {
     token = try ReadinessThread.shared.get().add(number, NIOLoopBound(self, eventLoop: loop))
   }
 
-  /// Stops watching; nothing is told afterwards.
+  /// Stops watching. The callback is not called afterwards.
   func stop() {
     guard let token else { return }
     self.token = nil
@@ -31,12 +31,12 @@ final class WatchedDescriptor {
   fileprivate func becameReadable() {
     guard let token else { return }
     onReadable()
-    // It may have been stopped meanwhile.
+    // The callback may have called `stop`, in which case the descriptor must not be rearmed.
     if self.token != nil, case .success(let thread) = ReadinessThread.shared { thread.arm(number, token) }
   }
 }
 
-/// The one thread that waits. Each readiness is told once, and again only after the client has dealt with it.
+/// The shared epoll thread. Each descriptor is one-shot, and is rearmed after its client has handled the event.
 private final class ReadinessThread: Sendable {
   static let shared: Result<ReadinessThread, Errno> = {
     let number = epoll_create1(Int32(EPOLL_CLOEXEC))
@@ -89,7 +89,7 @@ private final class ReadinessThread: Sendable {
     return epoll_ctl(epoll, operation, number, &event)
   }
 
-  /// Runs as long as the process.
+  /// Dispatches epoll events to the clients' event loops, and never returns.
   func wait() {
     var events = [epoll_event](repeating: epoll_event(), count: 64)
     while true {

@@ -4,7 +4,8 @@ import CNIOBoringSSL
 import FoundationEssentials
 import Protocols
 
-/// One for each probe, since it remembers the probe's salted password. Lives on one event loop.
+/// The cryptography for database logins. Each probe has its own instance, which caches its salted password. Confined to
+/// one event loop.
 package final class BoringCryptography: LoginCryptography {
   private struct Derivation: Equatable {
     let password: [UInt8]
@@ -75,7 +76,8 @@ package final class BoringCryptography: LoginCryptography {
     return Array(bytes.prefix(count))
   }
 
-  /// The library fails here only without memory. The zeros that remain then are a wrong proof.
+  /// Returns `count` bytes written by `fill`. BoringSSL fails here only when out of memory, and the remaining zeros
+  /// then merely fail the login.
   private func filled<Status>(_ count: Int, by fill: (UnsafeMutablePointer<UInt8>?) -> Status) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)
     _ = bytes.withUnsafeMutableBufferPointer { fill($0.baseAddress) }

@@ -1,18 +1,17 @@
-// What the TLS library knows of a certificate's names and does not tell: whether it names itself as its authority, and
-// whether it is for a host name.
+// Two certificate checks that the TLS library does not expose: whether it is self-issued, and whether it covers a host.
 
 import Base
 
-/// The names in a certificate (RFC 5280, section 4.1), read as far as that takes.
+/// Minimal parsing and matching of the names in an X.509 certificate (RFC 5280, section 4.1).
 package enum CertificateNames {
   /// Whether issuer and subject are the same.
   package static func areEqual(inDER bytes: [UInt8]) -> Bool {
     var rest = bytes[...]
-    // Certificate, and in it TBSCertificate.
+    // This unwraps the outer Certificate sequence, and then the TBSCertificate inside it.
     guard var certificate = element(from: &rest), var fields = element(from: &certificate) else { return false }
     // The version, which may be left out, has the context-specific tag 0.
     if fields.first == 0xa0 { _ = element(from: &fields) }
-    // Serial number, signature, issuer, validity, subject.
+    // The next five elements are the serial number, signature algorithm, issuer, validity and subject.
     let parts = (0..<5).compactMap { _ in element(from: &fields) }
     return parts.count == 5 && parts[2] == parts[4]
   }
@@ -24,7 +23,8 @@ package enum CertificateNames {
     return (given.first == "*" || given.first == wanted.first) && given.dropFirst() == wanted.dropFirst()
   }
 
-  /// Takes one element in the distinguished encoding (X.690, section 10) off the beginning, and returns its content.
+  /// Removes one DER element (X.690, section 10) from the front of `bytes`, and returns its content, or nil if
+  /// malformed.
   private static func element(from bytes: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
     guard bytes.popFirst() != nil, let first = bytes.popFirst() else { return nil }
     if first < 0x80 { return bytes.take(Int(first)) }

@@ -1,4 +1,4 @@
-// What all probes share about sockets: how they are opened, and how an error of the kernel becomes an outcome.
+// Socket code that all probes share: opening connections, and translating errors into probe outcomes.
 
 import Base
 import CLinux
@@ -11,12 +11,12 @@ import System
 
 /// Opens connections and tells why one failed.
 enum Connecting {
-  /// The size of the one buffer that a connection reads into. An answer is digested as it comes, so it need not fit.
+  /// The size of each connection's receive buffer. Responses are parsed incrementally, so they need not fit.
   static let receiveBufferSize = 4096
   /// How long a service may take to close its side of a connection after ours.
   static let lingerTime = TimeAmount.seconds(1)
 
-  /// Connects, on a pipeline that `configure` fills before. If that comes to nothing, `failed` hears why.
+  /// Connects to the target after `configure` has set up the channel's pipeline. Any error is passed to `failed`.
   static func open(
     to target: Target,
     on loop: any EventLoop,
@@ -42,7 +42,8 @@ enum Connecting {
     }
   }
 
-  /// A connection to a Unix socket that this process may not open, and its helper may.
+  /// Returns a connection made by the root helper if this process lacks permission for the Unix socket, and otherwise
+  /// nil.
   private static func socketByHelper(_ target: Target) throws(IOError) -> Int32? {
     guard case .socket(let path) = target, HelperLink.isThere, access(path, W_OK) != 0, errno == EACCES else {
       return nil
@@ -54,22 +55,22 @@ enum Connecting {
     }
   }
 
-  /// Writes the last part of a request.
+  /// Writes and flushes data, and passes the result of the write to `completion`.
   static func send(_ data: NIOAny, on channel: any Channel, _ completion: @escaping (Result<Void, any Error>) -> Void) {
     let sent = channel.eventLoop.makePromise(of: Void.self)
     sent.futureResult.assumeIsolated().whenComplete(completion)
     channel.pipeline.syncOperations.writeAndFlush(data, promise: sent)
   }
 
-  /// A bootstrap with small buffers. Over TCP it is without Nagle's delay, and a peer that falls silent, on a
-  /// connection that stands or with something unacknowledged, is given up after about the timeout (tcp(7)).
+  /// Returns a bootstrap with a small receive buffer. For TCP it disables Nagle's algorithm, and sets keepalive and
+  /// TCP_USER_TIMEOUT so that an unresponsive peer is dropped after about `timeout` (tcp(7)).
   private static func bootstrap(on loop: any EventLoop, timeout: TimeAmount, to target: Target) -> ClientBootstrap {
     let bootstrap = ClientBootstrap(group: loop)
       .connectTimeout(timeout)
       .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: receiveBufferSize))
     guard case .endpoint = target else { return bootstrap }
     let milliseconds = min(max(timeout.nanoseconds / 1_000_000, 1), Int64(CInt.max))
-    // The kernel counts these in whole seconds, up to 32767 of them.
+    // TCP_KEEPIDLE and TCP_KEEPINTVL take whole seconds, at most 32767.
     let seconds = min((milliseconds + 999) / 1000, 32_767)
     return
       bootstrap
@@ -96,9 +97,9 @@ enum Connecting {
     channel.localAddress != nil && channel.localAddress == channel.remoteAddress
   }
 
-  /// What an error of a connection says about the service.
+  /// Translates a connection error into a probe outcome.
   ///
-  /// - Parameter stage: How far the attempt had got: the kernel gives a peer up in each.
+  /// - Parameter stage: The stage that the attempt had reached, which is reported for ETIMEDOUT.
   static func outcome(
     of error: any Error,
     on target: Target,
@@ -108,9 +109,9 @@ enum Connecting {
     case let error as IOError:
       switch error.errnoCode {
       case ECONNREFUSED: .refused
-      // A service takes the path of its socket away when it stops, and leaves it when it dies: nothing listens.
+      // A service removes its Unix socket when it stops, so a missing path means that nothing listens.
       case ENOENT: .refused
-      // A Unix socket does not let wait for room (unix(7)).
+      // A non-blocking connect to a Unix socket fails instead of waiting when the backlog is full (unix(7)).
       case EAGAIN where target.isSocket: .unreachable("connect to \(target): its listen backlog is full")
       case ECONNRESET: .reset
       case ETIMEDOUT: .timeout(stage)
@@ -128,14 +129,15 @@ enum Connecting {
 }
 
 extension ProbeOutcome {
-  /// What a refusal of the kernel says of a service: nothing, where this host has run out of something.
+  /// Returns the outcome for a failed system call. A local resource shortage gives `notAsked`, which is no failure.
   ///
-  /// - Parameter other: What it is otherwise, given in words.
+  /// - Parameter other: Builds the outcome from the error message for any other error.
   static func denied(_ operation: String, _ cause: Errno, _ other: (String) -> ProbeOutcome) -> ProbeOutcome {
     cause.isShortage ? .notAsked("\(cause)") : other("\(operation): \(cause)")
   }
 
-  /// The same for what is watched.
+  /// Returns the outcome for a failed system call while watching the host: `notAsked` for a shortage, otherwise
+  /// `unmet`.
   static func unseen(_ operation: String, _ cause: Errno = .current) -> ProbeOutcome {
     denied(operation, cause) { .unmet($0) }
   }

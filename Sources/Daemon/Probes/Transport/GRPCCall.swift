@@ -1,10 +1,10 @@
-// One gRPC call on a stream of its own: one message there, and a bounded answer back.
+// One gRPC call on its own HTTP/2 stream: one request message, and a response of limited size.
 
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
 
-/// The handler of a call's stream. Lives on one event loop.
+/// The handler of a call's stream. Confined to one event loop.
 final class GRPCCall: ChannelInboundHandler {
   typealias InboundIn = HTTP2Frame.FramePayload
   typealias OutboundOut = HTTP2Frame.FramePayload
@@ -12,7 +12,7 @@ final class GRPCCall: ChannelInboundHandler {
   enum Event {
     case sent
     case headers(HPACKHeaders, isLast: Bool)
-    /// `answer` has grown.
+    /// A DATA frame has arrived and was appended to `answer`.
     case data(isLast: Bool)
     case tooLong
     case reset(HTTP2ErrorCode)
@@ -21,14 +21,14 @@ final class GRPCCall: ChannelInboundHandler {
   private let head: HPACKHeaders
   private let message: [UInt8]
   private let limit: Int
-  /// Whether this side stays open after the message, until `endRequest`.
+  /// Whether the request stream stays open after the message, until `endRequest` is called.
   let isStream: Bool
   private let report: (GRPCCall, Event) -> Void
   private var stream: (any Channel)?
   /// The body so far, with its gRPC framing.
   private(set) var answer: [UInt8] = []
 
-  /// - Parameter limit: The most bytes of `answer`.
+  /// - Parameter limit: The maximum size of the response body in bytes.
   init(
     _ head: HPACKHeaders,
     _ message: [UInt8],
@@ -47,7 +47,7 @@ final class GRPCCall: ChannelInboundHandler {
     ])
   }
 
-  /// Nil until the request has been written.
+  /// The call's HTTP/2 stream id, or nil until the request has been written.
   var streamID: HTTP2StreamID? { try? stream?.syncOptions?.getOption(HTTP2StreamChannelOptions.streamID) }
 
   func endRequest() { stream?.pipeline.syncOperations.writeAndFlush(data([], isLast: true), promise: nil) }

@@ -11,7 +11,7 @@ import NIOHTTP2
 import NIOTLS
 import Protocols
 
-/// Carries gRPC calls. Its owner interprets each event, and closes it. Lives on one event loop.
+/// Carries gRPC calls. Its owner interprets each event, and closes it. Confined to one event loop.
 final class GRPCClient: ChannelInboundHandler {
   typealias InboundIn = HTTP2Frame
   typealias InboundOut = HTTP2Frame
@@ -19,7 +19,7 @@ final class GRPCClient: ChannelInboundHandler {
   enum Event {
     case connectFailed(any Error)
     case connected
-    /// Connected, and with TLS the handshake is done too.
+    /// The connection is ready for calls: it is established, and any TLS handshake has finished.
     case ready
     /// The TLS handshake did not select HTTP/2.
     case noHTTP2
@@ -40,7 +40,7 @@ final class GRPCClient: ChannelInboundHandler {
   private(set) var tls: TLSLayer?
   private var channel: (any Channel)?
   private var multiplexer: HTTP2StreamMultiplexer?
-  /// Keeps the owner alive until the connection is closed.
+  /// The event callback. It keeps the owner alive until the connection is closed.
   private var report: ((Event) -> Void)?
   private(set) var isReady: Bool = false
   private var isClosed: Bool = false
@@ -54,7 +54,7 @@ final class GRPCClient: ChannelInboundHandler {
       HTTP2Setting(parameter: .enablePush, value: 0),
       HTTP2Setting(parameter: .maxHeaderListSize, value: Self.maximumHeaders),
     ]
-    // Servers ping to measure the path, perhaps once for each answer.
+    // The rate limit is raised because servers send PING frames to measure the path, perhaps one for each response.
     configuration.controlFrameRateLimit.maximumCount = 10_000
     if let bufferedControlFrames { configuration.maximumBufferedControlFrames = bufferedControlFrames }
   }
@@ -74,7 +74,7 @@ final class GRPCClient: ChannelInboundHandler {
     }
   }
 
-  /// Fills the pipeline of a channel that is not connected yet.
+  /// Adds the TLS and HTTP/2 handlers to the pipeline of a channel that is not connected yet.
   func configure(_ pipeline: ChannelPipeline.SynchronousOperations, report: @escaping (Event) -> Void) throws {
     if !isClosed { self.report = report }
     if let gate { try pipeline.addHandler(gate) }
@@ -86,7 +86,7 @@ final class GRPCClient: ChannelInboundHandler {
     try pipeline.addHandler(multiplexer)
   }
 
-  /// Gives a call its stream, once the connection is ready. If the connection ends, the call hears nothing of it.
+  /// Opens a stream for the call once the connection is ready. If the connection ends, only its owner is notified.
   func start(_ call: GRPCCall) {
     guard !isClosed else { return }
     guard let channel, let multiplexer, isReady else { return waiting.append(call) }
@@ -94,20 +94,20 @@ final class GRPCClient: ChannelInboundHandler {
     let bound = NIOLoopBound<GRPCCall>(call, eventLoop: channel.eventLoop)
     multiplexer.createStreamChannel(promise: nil) { stream in
       stream.eventLoop.makeCompletedFuture {
-        // This runs a task later. Nothing would ever close the stream of a connection that has ended meanwhile.
+        // This closure runs later. If the connection has ended by then, nothing would ever close the new stream.
         guard stream.parent?.isActive == true else { throw ChannelError.ioOnClosedChannel }
         try stream.pipeline.syncOperations.addHandler(bound.value)
       }
     }
   }
 
-  /// - Parameter abruptly: Without the closing alert of TLS, where there is a gate.
+  /// - Parameter abruptly: Whether to close the socket without TLS close_notify, which needs a `SocketGate`.
   func close(abruptly: Bool = false) {
     (isClosed, report, waiting) = (true, nil, [])
     if abruptly, let gate { gate.closeSocket() } else { channel?.close(promise: nil) }
   }
 
-  /// What an error of the connection says about the server.
+  /// Translates a TLS or connection error into a probe outcome.
   func outcome(of error: any Error, at stage: ProbeOutcome.Stage) -> ProbeOutcome {
     if let error = error as? TLSUnusable { return error.outcome }
     return tls?.outcome(of: error) ?? Connecting.outcome(of: error, on: target, at: stage)

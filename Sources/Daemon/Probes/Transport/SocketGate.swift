@@ -1,17 +1,17 @@
-// What stands between a connection's socket and everything that reads and writes on it.
+// The first handler in the pipeline of a probe's connection, directly above the socket.
 
 import NIOCore
 
-/// The answer grew beyond what a probe is ready to read.
+/// The response exceeded the probe's size limit.
 struct AnswerTooLong: Error {}
 
-/// The handler next to the socket.
+/// The channel handler next to the socket.
 ///
-/// - It bounds what one answer may cost: whatever the server sends, in whatever part of the protocol, past the limit
-///   the answer is dropped and `AnswerTooLong` is raised once.
-/// - It can close the socket without a shutdown message in any protocol above.
-/// - It raises the error of a failed write. NIO tells only the writer, which may be a layer that ignores it, and
-///   closes: a reset would look like any other close.
+/// - It limits the bytes received for one response, in all protocol layers. Input past the limit is dropped, and
+///   `AnswerTooLong` is raised once.
+/// - It can close the socket without a shutdown message from any higher protocol.
+/// - It raises the error of a failed write. NIO tells only the writer, which may ignore it, and then closes, so a reset
+///   would look like any other close.
 final class SocketGate: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer
@@ -28,10 +28,10 @@ final class SocketGate: ChannelDuplexHandler {
     remaining = limit
   }
 
-  /// Starts counting anew, for the next answer.
+  /// Resets the byte count for the next response.
   func reset() { remaining = limit }
 
-  /// Closes the socket, whatever the handlers above would have liked to say first.
+  /// Closes the socket at once, skipping any shutdown messages of TLS or HTTP/2.
   func closeSocket() { context?.close(promise: nil) }
 
   func handlerAdded(context: ChannelHandlerContext) { self.context = context }

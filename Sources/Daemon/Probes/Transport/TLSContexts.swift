@@ -1,8 +1,8 @@
-// What TLS needs before the first connection: certificates and keys from files, and the parsed trust store.
+// Builds and caches TLS contexts from certificate files, key files and the trust store.
 //
-// Making a context costs milliseconds and up to a megabyte, since the system's trust store has some hundred
-// certificates. So there is one for each way to speak TLS, made when it is first needed, and made anew when a file has
-// changed since: a renewed client certificate is used from the next connection on.
+// A context costs milliseconds and up to a megabyte, since the system's trust store has some hundred certificates. So
+// one context is built on first use for each distinct TLS configuration, and rebuilt when a file has changed. A renewed
+// client certificate is therefore used from the next connection on.
 
 import Base
 import Glibc
@@ -12,23 +12,23 @@ import Protocols
 import Synchronization
 import System
 
-/// TLS cannot be spoken as configured; says which file is at fault and why.
+/// The TLS configuration cannot be used. `cause` names the file at fault and the reason.
 struct TLSUnusable: Error {
   let cause: String
   let outcome: ProbeOutcome
 
   init(cause: String) { (self.cause, outcome) = (cause, .tls(cause)) }
 
-  /// A file that cannot be read.
+  /// Creates the error for a file that cannot be read.
   init(_ path: String, _ error: Errno) {
     cause = "cannot read \(path): \(error)"
     outcome = .denied("cannot read \(path)", error) { .tls($0) }
   }
 }
 
-/// Makes contexts and keeps them.
+/// A cache of TLS contexts.
 enum TLSContexts {
-  /// What makes two contexts the same.
+  /// The settings that determine whether two connections can share a TLS context.
   private struct Key: Hashable {
     let verifies: Bool
     let authorities: String?
@@ -41,13 +41,13 @@ enum TLSContexts {
     let context: NIOSSLContext
   }
 
-  /// The system's trust store is the first of these that is there, as the library knows them.
+  /// The paths of the system's trust store. The TLS library uses the first that exists.
   private static let systemStores = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"]
-  /// More than any configuration has; past it all are forgotten, those of probes long gone among them.
+  /// The cache's size limit, above what any configuration needs. A full cache is emptied, which drops stale entries.
   private static let most = 64
   private static let entries = Mutex<[Key: Entry]>([:])
 
-  /// The context for these settings, which may read files and then blocks for milliseconds.
+  /// Returns a cached or new TLS context. Building one reads files and blocks for milliseconds.
   ///
   /// - Parameter protocols: The application protocols to offer (ALPN, RFC 7301).
   static func context(for settings: TLSSettings, protocols: [String]) throws(TLSUnusable) -> NIOSSLContext {
@@ -103,7 +103,7 @@ enum TLSContexts {
     do {
       return try NIOSSLContext(configuration: configuration)
     } catch {
-      // The key was read; what can still be wrong with it is that it is another one's.
+      // The key has already been parsed, so a failure to load it means that it does not match the certificate.
       if let identity = settings.identity, case NIOSSLError.failedToLoadPrivateKey = error {
         throw TLSUnusable(cause: "\(identity.key) is not the key of \(identity.certificate)")
       }
@@ -128,14 +128,14 @@ enum TLSContexts {
   }
 }
 
-/// What tells one content of a file from another.
+/// A file's inode, size and modification time, used to detect that it has changed.
 private struct FileStamp: Hashable {
   let inode: UInt64
   let size: Int
   let seconds: Int
   let nanoseconds: Int
 
-  /// - Throws: When there is no regular file to be read.
+  /// - Throws: If the path is not a readable regular file.
   init(of path: String) throws(TLSUnusable) {
     var information = stat()
     let number: Int32

@@ -1,4 +1,4 @@
-// TLS on one connection, and what became of it in words that send an operator to the right place.
+// TLS on one connection, and the translation of TLS errors into messages that an operator can act on.
 //
 // The library does not say why verification failed, so the certificate's validity period, the most common cause, is
 // checked again here. An open connection outlives its certificate while new clients fail, so the expiry is also checked
@@ -11,9 +11,8 @@ import NIOSSL
 import NIOTLS
 import Protocols
 
-/// TLS on one connection. Lives on the connection's event loop.
+/// TLS on one connection. Confined to the connection's event loop.
 struct TLSLayer {
-  /// What goes into the pipeline.
   let handler: NIOSSLClientHandler
   private let settings: TLSSettings
   private let target: Target
@@ -30,26 +29,27 @@ struct TLSLayer {
     self.target = target
   }
 
-  /// What has become of the server's certificate since TLS was agreed; nil when it is in its time.
+  /// A failure if the verified certificate has expired since the handshake, and otherwise nil.
   var fault: ProbeOutcome? {
     guard settings.verifies, let end = handler.peerCertificate?.notValidAfter, end <= Self.now else { return nil }
     return .tls("certificate expired on \(Self.date(end))")
   }
 
-  /// What the probe lets pass about the server's certificate, and clients may not; nil when there is nothing.
+  /// Certificate problems that do not fail the probe but may affect clients: a name mismatch or a near expiry. Nil if
+  /// none.
   var warning: String? {
     let warnings: [String] = [nameWarning, expiryWarning].compactMap { $0 }
     return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
   }
 
-  /// The library accepts a certificate for the address even where a name was asked for. Clients that use the name do
-  /// not.
+  /// A warning if the certificate covers the server's IP address but not `server-name`. The TLS library accepts that,
+  /// but clients that connect by name do not.
   private var nameWarning: String? {
     guard settings.verifies, let name: String = settings.serverName, let certificate = handler.peerCertificate else {
       return nil
     }
     let names: _SubjectAlternativeNames = certificate._subjectAlternativeNames()
-    // Without an address in the certificate, it was the name that the library accepted.
+    // If the certificate has no IP address, the library must have matched the name.
     guard names.contains(where: { $0.nameType == .ipAddress }) else { return nil }
     let isCovered: Bool = names.contains { entry in
       entry.nameType == .dnsName && CertificateNames.covers(String(decoding: entry.contents, as: UTF8.self), name)
@@ -58,7 +58,7 @@ struct TLSLayer {
       ? nil : "certificate is for \(target.host) but not for \(name); reissue it, or correct `server-name`"
   }
 
-  /// That the server's certificate ends soon; nil when it does not.
+  /// A warning if the server's certificate expires soon or has expired, and otherwise nil.
   private var expiryWarning: String? {
     guard settings.expiryWarning > .zero, let end = handler.peerCertificate?.notValidAfter else { return nil }
     let left = end - Self.now
@@ -68,7 +68,7 @@ struct TLSLayer {
     return "certificate expires in \(days == 1 ? "1 day" : "\(days) days"), on \(Self.date(end))"
   }
 
-  /// What was agreed, for people.
+  /// The negotiated TLS version and the certificate's expiry date, for display.
   var agreement: String {
     let version =
       switch handler.tlsVersion {
@@ -82,7 +82,7 @@ struct TLSLayer {
     return "\(version) agreed\(end)"
   }
 
-  /// What an error of TLS says about the service; nil when the error is none of TLS.
+  /// Translates a TLS error into a probe outcome. Returns nil for any other error.
   func outcome(of error: any Error) -> ProbeOutcome? {
     switch error {
     case NIOSSLError.handshakeFailed(.sslError([.eofDuringHandshake])), NIOSSLError.uncleanShutdown: .closed
@@ -125,7 +125,7 @@ struct TLSLayer {
     }
   }
 
-  /// Why the server's certificate is not believed.
+  /// The reason why the server's certificate failed verification.
   private var distrust: String {
     guard let certificate = handler.peerCertificate else { return "certificate is not trusted" }
     if certificate.notValidAfter <= Self.now { return "certificate expired on \(Self.date(certificate.notValidAfter))" }
@@ -140,7 +140,7 @@ struct TLSLayer {
 
   private static var now: Int { time(nil) }
 
-  /// The day in UTC, such as "2026-01-31".
+  /// Formats a time as a UTC date, such as "2026-01-31".
   private static func date(_ time: time_t) -> String {
     var time = time
     var parts = tm()
