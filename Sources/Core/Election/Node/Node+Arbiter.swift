@@ -1,7 +1,7 @@
-// An arbiter outside of the cluster, such as etcd, in the place of a witness. Its vote and that of one node are a
-// majority, and so are the votes of all nodes together. It is asked only when the nodes alone are no majority: when one
-// of them is not heard, or two want the same group. So nothing that is planned waits for it, and a host that dies had
-// most often no promise of it that would have to run out.
+// An external arbiter, such as etcd, replaces a witness. The arbiter and one node form a majority, and so do all nodes
+// together. The arbiter is asked only when the nodes alone form no majority: when a node is silent, or two nodes want
+// the same group. So planned moves never wait for the arbiter, and a host that dies usually holds no arbiter vote that
+// would have to expire first.
 
 import Base
 import Etcd
@@ -11,12 +11,13 @@ import Settings
 extension Node {
   var arbiterDispute: ArbiterDispute? { quorumState.arbiter.dispute(sessions, settingsIndex.members) }
 
-  /// How many votes the arbiter has now. In a dispute that is what all nodes together lack.
+  /// The number of votes that the arbiter casts. While nodes may be using different etcd clusters, it casts only as
+  /// many as all nodes together lack for a majority.
   var arbiterVotes: Int {
     arbiterDispute == nil ? settings.arbiterVotes : max(settings.majority - settings.nodes.count, 0)
   }
 
-  /// Has the groups conclude anew when a dispute begins or ends.
+  /// Re-evaluates all groups when the nodes begin or cease to disagree on which etcd cluster is the arbiter.
   mutating func reviewDispute(_ turn: inout Turn) {
     let isConfigured: Bool = settings.arbiter != nil
     if quorumState.arbiter.reviewDispute(isConfigured: isConfigured, sessions, settingsIndex.members, &turn.outbox)
@@ -32,7 +33,8 @@ extension Node {
       if settings.arbiter != nil { quorumState.arbiter.use(identity, isUnanimous: isUnanimous, at: turn.now) }
     case .latency(let span): quorumState.arbiter.note(latency: span)
     case .lease(let id, let since, let span):
-      // A group that found too little of it left waits for this, and for nothing else.
+      // A group that found the etcd lease nearly expired waits only for this renewal, so all groups are then
+      // re-evaluated.
       let wasAway = quorumState.arbiter.lease.map { $0.ends <= turn.now + QuorumContext.arbiterMargin } ?? true
       quorumState.arbiter.lease = ArbiterLease(id: id, ends: since + span.scaled(by: 1 - Timing.drift))
       update(groups.indices.filter { wasAway || groups[$0].voting.arbiterVote != nil }, &turn)
@@ -46,8 +48,8 @@ extension Node {
     }
   }
 
-  /// Lets go of a group that the arbiter has given to another node, unless the nodes are a majority: it would cost the
-  /// others their quorum lease.
+  /// Releases a group whose arbiter vote went to another node, unless a majority of nodes still grants it. Keeping the
+  /// group would cost this node's other groups their shared quorum lease.
   private mutating func yieldToArbiter(_ index: Int, _ turn: inout Turn) {
     guard groups[index].needsLease, groups[index].needsMajority,
       grantedByNodes(groups[index]).map({ $0 <= turn.now }) ?? true
@@ -56,7 +58,7 @@ extension Node {
     update([index], &turn) { $0.stepDown(because: reason, &$1) }
   }
 
-  /// Asks the arbiter as well, while there is time for that, once the answers that a majority needs are late.
+  /// Asks for the arbiter's vote when the peers' votes are overdue and the quorum lease has just enough time left.
   mutating func callArbiter(_ turn: inout Turn) {
     guard settings.arbiter != nil, let end = lease.quorumEnds, end - turn.now <= voteTiming.arbiterReserve else {
       return
@@ -66,7 +68,7 @@ extension Node {
     }
   }
 
-  /// Asks for the arbiter's vote for a group that is held here.
+  /// Asks for the arbiter's vote for a group that this node holds.
   mutating func claimArbiter(for index: Int, _ turn: inout Turn) {
     let term = groups[index].terms.current
     guard groups[index].voting.arbiterVote?.term != term else { return }
@@ -75,7 +77,7 @@ extension Node {
     recount(index, &turn)
   }
 
-  /// Gives the arbiter's votes back that the nodes have been a majority without for a while.
+  /// Returns the arbiter's vote for each group that a majority of nodes alone has granted for a while.
   mutating func spareArbiter(_ turn: inout Turn) {
     guard settings.arbiter?.onLoss == .keep else { return }
     for index in groups.indices where groups[index].voting.arbiterVote != nil && groups[index].isMaster {
@@ -84,7 +86,7 @@ extension Node {
     }
   }
 
-  /// Has the arbiter know which votes are wanted, when that has changed.
+  /// Sends the list of wanted votes to the arbiter when that list has changed.
   mutating func reviewClaims(_ turn: inout Turn) {
     guard turn.hasRecounted, settings.arbiter != nil || !quorumState.arbiter.claims.isEmpty else { return }
     let new = groups.indices.compactMap { claim(of: groups[$0]) }
@@ -107,9 +109,10 @@ extension Node {
     return request
   }
 
-  /// What another node has let go of: all, if it has shut down, and else what it held in lower terms than the one in
-  /// which it has said that it is not master. An agent whose guardian has told its end may only have hung: what it was
-  /// heard to hold is gone, and what it claims later is not.
+  /// Returns the terms of a group that a peer is known to have released, or nil if none are known. A peer that has shut
+  /// down has released all terms. A live peer has released the terms below the one in which it reports not being
+  /// master. After a death notice the agent may only have hung, so only the terms that it was heard to hold count as
+  /// released, and not its later claims.
   private func release(of group: Group, by session: PeerSession) -> Release? {
     guard let incarnation = session.bootID else { return nil }
     switch PeerStatus(session).death {

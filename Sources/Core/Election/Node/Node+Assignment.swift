@@ -1,13 +1,13 @@
-// What a node does about configurations that disagree: it tells the others which addresses it has in which groups,
-// hears the same of them, and keeps its groups as all of them can agree on (`Assignment`).
+// Handles configurations that differ between nodes. A node tells its peers which addresses it has in which groups,
+// receives their lists, and arranges its groups in a way that all nodes agree on (`Assignment`).
 
 import Base
 import Heartbeats
 
 extension Node {
-  // MARK: Telling and hearing
+  // MARK: Exchanging assignments
 
-  /// What is reported on some groups in a session.
+  /// Returns the heartbeat records of the given groups for the peer of one session.
   mutating func records(on indices: some Collection<Int>, to session: Int, at now: Instant) -> [GroupRecord] {
     let (context, node) = (context(at: now), sessions[session].node)
     var records: [GroupRecord] = []
@@ -36,7 +36,8 @@ extension Node {
     return records
   }
 
-  /// Takes what a peer says of addresses.
+  /// Stores the assignment of addresses to groups that a peer's heartbeat reports, and schedules a review if it
+  /// matters.
   mutating func hearAssignment(_ heartbeat: Heartbeat, from session: PeerSession, at now: Instant) {
     let id = session.id
     guard reconciliation.peers[id] != nil || heartbeat.groups.contains(where: { !$0.addresses.isEmpty }) else { return }
@@ -45,7 +46,7 @@ extension Node {
     var isNews = false
     for record in heartbeat.groups {
       let isNew = reconciliation.peers[id, default: PeerAssignment()].take(record, isSame: isSame, at: now)
-      // Most configurations differ in something else than addresses.
+      // Most configuration mismatches do not concern addresses, and need no review of the assignment.
       if isNew, reconciliation.hasDisagreement || !reconciliation.isAsHere(record) { isNews = true }
     }
     if forgetFormerGroups(of: session, by: heartbeat, isNews: isNews, at: now) { isNews = true }
@@ -53,15 +54,15 @@ extension Node {
     if isNews { reconciliation.reviewSoon(at: now) }
   }
 
-  /// Whether the groups must be up to date before a record is taken. A successor would take along an address that has
-  /// just gone to another group, and a master's report would be lost on a group that is about to have the same
-  /// addresses.
+  /// Whether the assignment of addresses must be recomputed before this record is processed. Otherwise a successor
+  /// would take over an address that has just moved to another group, or a master's record would match no local group
+  /// although one is about to get the same addresses.
   func isUrgent(_ record: GroupRecord, from session: PeerSession) -> Bool {
     record.handover == .release && record.handoverPeer == settingsIndex.members.ids[settings.here]
       || record.state == .master && reconciliation.index(of: record, from: session.id, in: settingsIndex.groups) == nil
   }
 
-  /// Forgets the groups that a peer has no more. Whether there were any.
+  /// Forgets the groups that a peer no longer has. Returns whether any were forgotten.
   private mutating func forgetFormerGroups(
     of session: PeerSession,
     by heartbeat: Heartbeat,
@@ -70,13 +71,13 @@ extension Node {
   ) -> Bool {
     guard var peer = reconciliation.peers.removeValue(forKey: session.id) else { return false }
     defer { reconciliation.peers[session.id] = peer }
-    // Each regular heartbeat mentions all groups.
+    // Each regular heartbeat lists all groups, so a group that has long been missing is gone.
     var isAny = peer.forget(olderThan: now - ConfigReconciliation.memory(session.timing))
     let served = heartbeat.groups.lazy.filter { $0.priority > 0 }
-    // A new name is news.
+    // A rename always sets `isNews`, so the search for renamed groups can be skipped otherwise.
     if isNews, peer.forget(renamedTo: Array(served), at: now) { isAny = true }
-    // A peer that has the same file and names no addresses has just the groups of that file. Before 0.3.0 it never names
-    // any for a group without VIPs.
+    // A peer that has the same configuration and lists no addresses has exactly the groups of that configuration.
+    // Releases before 0.3.0 never list addresses for a group without VIPs, so such a record proves nothing.
     let namesStandIns: Bool = heartbeat.version >= Version(0, 3, 0)
     let isSettled =
       heartbeat.fingerprint == settingsIndex.fingerprint
@@ -87,14 +88,14 @@ extension Node {
     return isSettled && peer.forget(allBut: settingsIndex.groups) || isAny
   }
 
-  /// Forgets what a peer has said that is gone or has restarted. Before anything is taken over from it, the groups have
-  /// their addresses again.
+  /// Forgets the address assignment of a peer that has died or restarted. The assignment is recomputed at once, so that
+  /// the groups have their configured addresses before any takeover from that peer.
   mutating func forgetAssignment(of session: PeerSession, _ turn: inout Turn) {
     if reconciliation.peers.removeValue(forKey: session.id) != nil { reviewAssignment(&turn) }
   }
 
-  /// Takes for granted that a peer which read the same configuration until now still does, as long as it has not said
-  /// otherwise.
+  /// Before a reload, records that each peer with the same configuration keeps the old assignment until it reports
+  /// another.
   mutating func assumeAssignments(at now: Instant) {
     for session in sessions where session.isAlive && reconciliation.peers[session.id] == nil {
       guard session.report?.fingerprint == settingsIndex.fingerprint else { continue }
@@ -102,7 +103,8 @@ extension Node {
     }
   }
 
-  /// A node that says nothing of addresses has them where its configuration says, which those here may not be yet.
+  /// Returns the assignment of a peer that reports no addresses. Such a peer follows the configuration file, even if
+  /// this node's groups do not yet.
   private func assumedAssignment(of session: PeerSession, at now: Instant) -> PeerAssignment {
     PeerAssignment(reconciliation.file, isMaster: { isMaster(session.node, of: $0) }, at: now)
   }
@@ -113,7 +115,8 @@ extension Node {
 
   // MARK: The groups in force
 
-  /// Brings the groups into the form that all configurations allow, if that has changed.
+  /// Recomputes the assignment of addresses from all nodes' configurations, and reconfigures the groups if it has
+  /// changed.
   mutating func reviewAssignment(_ turn: inout Turn) {
     reconciliation.reviewAt = nil
     let result = assignment(at: turn.now)
@@ -127,7 +130,7 @@ extension Node {
     note(result, &turn)
   }
 
-  /// What all configurations together make of this one.
+  /// Returns the groups that result from reconciling this node's configuration with those of its live peers.
   func assignment(at now: Instant) -> Assignment.Result {
     guard !reconciliation.peers.isEmpty else { return Assignment.Result(groups: reconciliation.file.groups) }
     let peers = sessions.compactMap { session -> (node: Int, PeerAssignment)? in
@@ -148,7 +151,7 @@ extension Node {
     )
   }
 
-  /// What is to be told of each group.
+  /// Returns the address lists to report to the peers for each group.
   private func reports(leaving: [AddressSpans]) -> [WireID: ConfigReconciliation.Report] {
     var reports = [WireID: ConfigReconciliation.Report](minimumCapacity: groups.count)
     for index in groups.indices {
@@ -162,7 +165,8 @@ extension Node {
     return reports
   }
 
-  /// Keeps what is to be told of the groups, and says what the configurations disagree about.
+  /// Stores the address lists to report to the peers, logs new disagreements between the configurations, and tells each
+  /// group about its rivals.
   mutating func note(_ result: Assignment.Result, _ turn: inout Turn) {
     let differs = sessions.contains { $0.report.map { $0.fingerprint != settingsIndex.fingerprint } ?? false }
     let wasDeferred = reconciliation.isDeferred

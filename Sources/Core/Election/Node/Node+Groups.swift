@@ -1,4 +1,4 @@
-// How a node drives its groups: it gathers what holds for all of them, changes their facts, and has each evaluated.
+// Drives a node's groups: builds the context that they share, applies changes to them, and evaluates their rules.
 
 import Base
 import Heartbeats
@@ -51,13 +51,13 @@ extension Node {
     )
   }
 
-  /// Changes one group's facts and evaluates it. A group that is not configured any more is ignored.
+  /// Applies `change` to one group and evaluates the group's rules. A group that is no longer configured is ignored.
   mutating func update(_ id: WireID, _ turn: inout Turn, _ change: (inout Group, inout Pass) -> Void) {
     if let index = index(of: id) { update([index], &turn, change) }
   }
 
-  /// Changes the facts of several groups and evaluates each. Of thousands, most are evaluated in later turns, so that
-  /// heartbeats are sent and read in between.
+  /// Applies `change` to several groups and evaluates their rules. With thousands of groups, most evaluations are
+  /// postponed to later turns, so that heartbeats are sent and read in between.
   mutating func update(
     _ indices: some Sequence<Int>,
     _ turn: inout Turn,
@@ -83,13 +83,13 @@ extension Node {
     update(groups.indices, &turn, change)
   }
 
-  /// Must be called after every change to a group.
+  /// Updates the node-wide counters for one group. Must be called after every change to a group.
   mutating func recount(_ index: Int, _ turn: inout Turn) {
     counters.update(index, &groups[index])
     turn.hasRecounted = true
   }
 
-  /// Whether the votes that are counted are those that the groups have. The simulation asks.
+  /// Whether the cached vote tally matches the votes of all groups. The simulator checks this invariant.
   package var isTallyRight: Bool {
     groups.indices.allSatisfy { counters.tally[$0] == groups[$0].entry(on: settings.here) }
   }

@@ -1,21 +1,20 @@
-// What a node does when it finds that its own agent was late, or that its host stood still.
-// Docs/Design/Detection.md#a-late-agent
+// Handles an agent that ran late, and a host that was paused. See Docs/Design/Detection.md#a-late-agent
 
 import Base
 import Heartbeats
 import Settings
 
 extension Node {
-  /// Notices that the agent itself was late, before anything is concluded from the silence of others or said to them.
+  /// Detects that this agent ran late. Must run before the agent judges a peer's silence or sends anything.
   mutating func noticeLateness(_ turn: inout Turn) {
     guard let deadline = nextDeadline else { return }
     let isOver = lease.ends.map { turn.now >= $0 } ?? false
     var lateness = turn.now - deadline
-    // An agent that was busy until now was not stalled, however late its timer is.
+    // An agent that was busy handling other inputs was not stalled, however overdue its timer is.
     if !health.isNoted, !isOver, let last = health.lastTurn { lateness = min(lateness, turn.now - last) }
-    // An agent that hung before it sent what it had written may be only a little late by its own timers, and the others
-    // have declared it dead and moved a group. Once in an interval: an agent that is always late must not read for
-    // ever.
+    // An agent that hung just before sending a heartbeat may be only slightly late by its own timers, although its
+    // peers have declared it dead and moved a group. So it first reads its queued heartbeats. It does so at most once
+    // per interval, or an agent that is always late would do nothing but read.
     if lateness > Timing.catchUp, health.catchUpUntil.map({ turn.now > $0 + timing.interval }) ?? true {
       health.catchUpUntil = turn.now + Timing.catchUp
     }
@@ -24,15 +23,16 @@ extension Node {
     if lateness > Absence.shortest { health.lastAbsence = Absence(length: lateness, until: turn.now) }
     guard lateness > timing.interval || isOver else { return }
     if health.isNoted {
-      // Away again, or still reading what queued up: until the timer has fired, nothing is concluded from old mail. But
-      // the lease may have run out only now.
+      // The agent is late again, or is still reading queued heartbeats, so the hold-down is extended. The groups are
+      // left alone until the timer fires, unless the lease has expired in the meantime.
       _ = health.holdDown(for: timing.detectionTime(), at: turn.now)
       guard isOver else { return }
     } else {
       turn.outbox.journal(.late(lateness))
       holdDown(at: turn.now)
     }
-    // A group being acquired may have been taken back, if the agent hung before it told the peers.
+    // A group that is being acquired counts as lost: its old master may have taken it back if this agent hung before it
+    // told the peers.
     let isLost = { (group: Group) in isOver && group.isUnderLease || group.isAcquiring }
     if groups.contains(where: isLost) { health.leaseLosses.note(at: turn.now) }
     updateAll(&turn) { group, pass in
@@ -40,8 +40,7 @@ extension Node {
     }
   }
 
-  /// When the node whose service was probed has been away of late. A stall of this host delays its probes of the peers
-  /// too.
+  /// Returns the recent stalls of the named peer and of this host, either of which can explain a probe's timeout.
   func absences(of name: String?, at now: Instant) -> [Absence] {
     let peer: PeerSession? = sessions.first { settingsIndex.members.names[$0.node] == name }
     return (peer?.absences(pace: settings.interval, at: now) ?? []) + (health.lastAbsence.map { [$0] } ?? [])
@@ -50,7 +49,7 @@ extension Node {
   /// A late agent promotes nothing for one detection time, and restarts its peers' timeouts.
   mutating func holdDown(at now: Instant) {
     let pausedAt: Instant? = health.holdDown(for: timing.detectionTime(), at: now)
-    // Once for one absence, whatever has queued up meanwhile.
+    // The flag makes one stall count only once, however many inputs have queued up.
     health.isNoted = true
     health.timesLate += 1
     for index in sessions.indices { sessions[index].restartSuspicion(at: now, pausedAt: pausedAt) }
@@ -58,11 +57,11 @@ extension Node {
 
   // MARK: A paused virtual machine
 
-  /// Notices that this host has stood still. Its kernel did not count the lease meanwhile, so after a longer pause
-  /// than that, whatever it holds is let go before anything is said.
+  /// Detects from a peer's clock that this host was paused. The kernel's lease timer was paused too, so after a pause
+  /// longer than the lease, the node releases all groups before it sends anything.
   ///
-  /// A faulty peer may claim the same. One claim costs a failover at most. A node that has just lost its lease several
-  /// times believes none for a while.
+  /// A faulty peer's timestamps can fake a pause, which costs at most one failover. A node that has just lost its lease
+  /// several times keeps its groups despite such evidence for a while.
   mutating func noticeStandstill(shownBy heartbeat: Heartbeat, of peer: Int, _ turn: inout Turn) {
     guard let span = sessions[peer].standstill(shownBy: heartbeat, at: turn.now), let lead = sessions[peer].lead else {
       return
@@ -73,7 +72,7 @@ extension Node {
     pause.length = max(pause.length, span)
     health.standstill = pause
     guard span > leaseTiming.lease else { return }
-    // The others' clocks will show the same once more.
+    // The other peers' clocks would show the same pause again, so all clock comparisons start over.
     for index in sessions.indices { sessions[index].forgetClock() }
     guard groups.contains(where: \.isUnderLease), health.leaseLosses.isPaid(at: turn.now) else { return }
     health.standstill?.hasCostLease = true
@@ -82,7 +81,7 @@ extension Node {
     updateAll(&turn) { $0.stepDown(because: .stoodStill, &$1) }
   }
 
-  /// Reports a pause once a fresh heartbeat has had the time to arrive.
+  /// Reports a pause of this host once a fresh heartbeat, which shows the full length, has had time to arrive.
   mutating func reviewStandstill(_ turn: inout Turn) {
     guard let pause = health.standstill, turn.now >= pause.end + timing.detectionTime() else { return }
     health.standstill = nil

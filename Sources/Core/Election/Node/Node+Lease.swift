@@ -1,11 +1,11 @@
-// The lease of the whole node: it begins with the first group that is taken, is renewed with each heartbeat, and its
-// loss makes the node let go of everything.
+// Manages the node lease. It begins when the node takes its first group and is renewed with each heartbeat. A node that
+// loses the lease releases all its groups.
 
 import Base
 import Settings
 
 extension Node {
-  /// Begins or ends the lease as groups have come or gone.
+  /// Begins the node lease when the first group needs it, and ends it when no group does.
   mutating func reviewLease(_ turn: inout Turn) {
     let isNeeded = counters.contains(.needsLease)
     guard isNeeded != lease.isRunning else { return }
@@ -26,9 +26,9 @@ extension Node {
     }
   }
 
-  /// Speaks to all, before a lease is begun or something is opened under it, when so little is left of what the last
-  /// heartbeat gave that the kernel, which counts in whole ticks, might end it before the next: only at the shortest
-  /// intervals.
+  /// Sends an early heartbeat to renew a lease with less than two kernel ticks left, before the lease is installed or
+  /// the gate is opened under it. The kernel counts whole ticks, and might otherwise end the lease before the next
+  /// heartbeat. This happens only at the shortest intervals.
   mutating func lengthenLease(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     guard let ends = lease.ends, turn.now < ends, ends - turn.now < Timing.kernelTick * 2,
       counters.contains(.needsLease)
@@ -38,11 +38,11 @@ extension Node {
     sendHeartbeat(&turn, using: &generator)
   }
 
-  /// Renews the lease, and with it what the kernel knows of it: with a regular heartbeat, counted from the moment at
-  /// which that was written, but only once everybody was sent it. An agent that hangs on the way leaves peers that
-  /// count from the heartbeat before, and so does its kernel then.
+  /// Renews the node lease, in the kernel too, and refreshes the VIPs' lifetimes when due. The lease counts from when
+  /// the regular heartbeat was built, but is renewed only after that heartbeat was sent to all peers. If the agent
+  /// hangs in between, both its peers and its kernel count from the previous heartbeat.
   mutating func renewLease(_ turn: inout Turn) {
-    // A group that was just taken begins a lease of its own.
+    // The end advances even while no lease is running, because a newly taken group begins its lease with that end.
     lease.renew(.node, until: turn.now + Timing(interval: rhythm).heldLease)
     guard lease.isRunning else { return }
     turn.outbox.effects.append(.renewLease(.node, until: lease.ends ?? turn.now))
@@ -53,24 +53,24 @@ extension Node {
     if !next.isEmpty { turn.outbox.effects.append(.refreshAddresses(Array(held[next]))) }
   }
 
-  /// Gives what is held the new lifetime at once, when new settings have made refreshes too rare for the former one.
-  /// That comes before any new addresses, which may keep the kernel busy for seconds.
+  /// Refreshes the lifetimes of all held VIPs at once if new settings make refreshes too rare for the `former`
+  /// lifetime. This must precede adding new addresses, which may keep the kernel busy for seconds.
   func refreshAddresses(given former: AddressLifetime, _ turn: inout Turn) {
     guard lease.isRunning, former.isTooShort(forPaceOf: addressLifetime) else { return }
     let addresses: [VirtualAddress] = (held + draining).flatMap { $0.addresses }
     if !addresses.isEmpty { turn.outbox.effects.append(.refreshAddresses(addresses)) }
   }
 
-  /// Lets go of everything: nothing may be answered for any more.
+  /// Releases the groups that depended on the lost lease, since the node may no longer serve their VIPs.
   mutating func leaseLost(_ loss: LeaseLoss, _ turn: inout Turn) {
     guard lease.isRunning else { return }
-    // The kernel had closed the gate when the answers came.
+    // The votes arrived after the kernel had closed the gate, so only the groups that need a majority are released.
     if loss == .quorumExpired { return stepDownWithoutMajority(&turn) }
     turn.outbox.journal(.leaseLost(loss))
     switch loss {
     case .quorumExpired: break
     case .expired:
-      // It may have been noticed already.
+      // `noticeLateness` may already have started the hold-down for this stall.
       if !health.isNoted { holdDown(at: turn.now) }
       if counters.contains(.needsLease) { health.leaseLosses.note(at: turn.now) }
       updateAll(&turn) { $0.stepDown(because: .leaseExpired, &$1) }
@@ -81,13 +81,13 @@ extension Node {
 
   // MARK: The guardian
 
-  /// Orders the updates to the lease, the guardian and the peers, so that an agent that is killed, stopped or late in
-  /// between leaves none of them with too long a lease:
+  /// Orders the turn's effects so that an agent that is killed, stopped or late between any two of them leaves neither
+  /// the kernel, the guardian nor a peer with too long a lease:
   ///
-  /// 1. what was decided under a lease is void once that has run out, unless it says that all is given up,
-  /// 2. the guardian has the obituaries, written in advance for the heartbeats that follow, by the lease as it stood,
-  /// 3. the peers hear from this node, and the kernel's lease is renewed after that,
-  /// 4. the guardian hears of the new lease last.
+  /// 1. Effects decided under a lease are void once it has expired, unless they announce that everything is released.
+  /// 2. The guardian gets the death notices for the heartbeats that follow, together with the old lease.
+  /// 3. The heartbeats are sent, and then the kernel's lease is renewed.
+  /// 4. The guardian learns of the new lease last.
   mutating func seal(_ turn: inout Turn) {
     turn.outbox.effects.joinGateChanges()
     if lease.ends != turn.former.ends, let ends = lease.ends {
@@ -106,9 +106,9 @@ extension Node {
     }
   }
 
-  /// The obituaries for every path on which something is about to be said of groups. An agent that dies in the middle
-  /// of that leaves one that no peer takes for outdated. That it is newer than what was sent does no harm, since it
-  /// speaks of the guardian's deed and not of the agent's.
+  /// Returns a death notice for each path on which group records are about to be sent. If the agent dies while sending,
+  /// the guardian thus has a notice that no peer rejects as outdated. A notice that is newer than the last heartbeat
+  /// sent does no harm, because it reports the guardian's cleanup and not the agent's state.
   private func obituaries(for turn: Turn) -> [Effect] {
     guard !hasLeft else { return [] }
     var spoken: Set<PeerPath> = []

@@ -19,7 +19,7 @@ extension Node {
     }
   }
 
-  /// Records whether this node's own addresses answer.
+  /// Records whether this host has a usable node address, and on which interfaces its node addresses are.
   mutating func setReach(_ isThere: Bool, through interfaces: Set<String>, _ turn: inout Turn) {
     let grace: Duration? = sessions.contains(where: \.isAlive) ? max(settings.interval, Self.renumberingTime) : nil
     links.setReach(isThere, through: interfaces, grace: grace, leaseEnds: lease.runningEnd ?? turn.now, at: turn.now)
@@ -54,12 +54,12 @@ extension Node {
       return
     }
     (links.routedFamilies, links.silentFamilies, links.bgpSessionCount) = (families, silent, count)
-    // Groups that have not started would conclude too early.
+    // Before the node has started, evaluating the groups would make them decide too early.
     guard schedule.next != nil else { return }
     update(groups.indices.filter { settings.groups[$0].delivery.isRouted }, &turn) { $1.tellPeers() }
   }
 
-  /// Marks links as down whose carrier has not returned in time.
+  /// Makes the loss of a carrier or of the node's own addresses take effect once its grace period has expired.
   mutating func dropFadedLinks(_ turn: inout Turn) {
     if links.expireAddressGrace(at: turn.now) == .changed { updateAll(&turn) }
     while let interface = links.takeLostLink(at: turn.now) {

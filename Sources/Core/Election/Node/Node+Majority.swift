@@ -1,11 +1,12 @@
-// The quorum lease: groups that need a majority are closed when it ends, though the node lease lives. Sending renews
-// the node lease, and answers renew the quorum lease. Every heartbeat of a master is answered at once, and a heartbeat
-// that a majority has not answered is repeated, so that a lost datagram does not cost the lease.
+// Manages the quorum lease. When it expires, the gate closes for groups that need a majority, even if the node lease is
+// still valid. Sending heartbeats renews the node lease, and the voters' answers renew the quorum lease. Voters answer
+// every heartbeat of a master at once, and a heartbeat that no majority has answered is repeated, so that a lost
+// datagram does not cost the lease.
 
 import Base
 
 extension Node {
-  /// What groups need to know to vote; nil where no node could ask for a vote.
+  /// The node-wide facts that groups need for voting; nil if the cluster has no quorum and at most two nodes.
   var quorum: QuorumContext? {
     guard settingsIndex.hasQuorum || sessions.count > 1 else { return nil }
     var answered = [Instant?](repeating: nil, count: settings.nodes.count)
@@ -28,7 +29,7 @@ extension Node {
     )
   }
 
-  /// Keeps the voters for the next incarnation once all agree on them.
+  /// Saves the list of voters for the agent's next run once all nodes agree on it.
   mutating func agreeOnVoters(_ turn: inout Turn) {
     guard quorumState.agree(sessions, settingsIndex) == .changed else { return }
     turn.outbox.effects.append(.keepVoters(settingsIndex.members.names.sorted()))
@@ -37,12 +38,12 @@ extension Node {
 
   // MARK: The quorum lease
 
-  /// Begins, renews or ends the quorum lease, by what has been answered.
+  /// Begins, renews or ends the quorum lease according to the voters' answers.
   mutating func reviewQuorumLease(_ turn: inout Turn) {
     reviewActivations(&turn)
     guard counters.contains(.needsQuorumLease) else { return lease.end(.quorum) }
     let isNew = lease.quorumEnds == nil
-    // Until all voters know that they are asked, it lasts as long as the node lease.
+    // Until all voters know that a group needs their votes, the quorum lease simply follows the node lease.
     let end =
       counters.contains(.needsGrants) ? grantedUntil(at: turn.now).map { min($0, lease.ends ?? $0) } : lease.ends
     guard let end = end ?? (isNew ? turn.now : nil), lease.quorumEnds.map({ $0 < end }) ?? true else { return }
@@ -51,7 +52,7 @@ extension Node {
     turn.outbox.effects.append(isNew ? .beginLease(.quorum, until: end) : .renewLease(.quorum, until: end))
   }
 
-  /// Until when a majority lets this node have all that it holds and needs one for; nil when none does.
+  /// Returns the earliest end of the majority's grants over all held groups that need one; nil if any lacks a majority.
   private func grantedUntil(at now: Instant) -> Instant? {
     let hearers = hearers
     var earliest: Instant?
@@ -64,24 +65,24 @@ extension Node {
     return earliest
   }
 
-  /// Until when a majority lets this node have a group, be it one of nodes or one with the arbiter; nil when none does.
+  /// Returns until when a majority, with or without the arbiter, grants a group to this node; nil if no majority does.
   private func grantedUntil(_ support: Support, _ hearers: [Hearer]) -> Instant? {
     [grantedByNodes(support, hearers), arbitratedUntil(support, hearers)].compactMap(\.self).max()
   }
 
-  /// Until when distant nodes grant a group, if they answer in time. The arbiter's vote can be returned only while the
-  /// quorum lease does not rest on it, and a lease that it renewed at each heartbeat would always be ahead of their
-  /// answers.
+  /// Returns until when high-latency voters grant a group, if they answer early enough to do without the arbiter. The
+  /// arbiter's vote can be returned only while the quorum lease does not depend on it, and a lease that the arbiter
+  /// renewed at each heartbeat would always be ahead of those voters' answers.
   private func grantedByDistantNodes(_ support: Support, _ hearers: [Hearer], at now: Instant) -> Instant? {
     guard support.arbiterLease != nil, let end = grantedByNodes(support, hearers) else { return nil }
     let voteTiming: VoteTiming = voteTiming
     return voteTiming.isDistant && end - now > voteTiming.arbiterReserve ? end : nil
   }
 
-  /// Until when a majority of nodes lets this one have a group; nil when none does.
+  /// Returns until when a majority of nodes, without the arbiter, grants the group to this node; nil if none does.
   func grantedByNodes(_ group: Group) -> Instant? { grantedByNodes(group.support(of: settings.here), hearers) }
 
-  /// It counts from when the last voter that is needed heard this node.
+  /// Returns the end of a majority's grant, counted from the oldest heartbeat acknowledgement that the majority needs.
   private func grantedByNodes(_ support: Support, _ hearers: [Hearer], needed: Int? = nil) -> Instant? {
     var missing = (needed ?? settings.majority) - (support.nodes.contains(settings.here) ? 1 : 0)
     for hearer in hearers where support.nodes.contains(hearer.node) {
@@ -91,32 +92,32 @@ extension Node {
     return nil
   }
 
-  /// Until when the arbiter and one node let this one have a group; nil when they do not.
+  /// Returns until when the arbiter and at least one node grant a group to this node; nil if they do not.
   private func arbitratedUntil(_ support: Support, _ hearers: [Hearer]) -> Instant? {
     guard let end = support.arbitratedUntil(quorumState.arbiter.lease) else { return nil }
     guard arbiterDispute == nil else {
       return grantedByNodes(support, hearers, needed: settings.nodes.count).map { min($0, end) }
     }
     if support.nodes.contains(settings.here) { return end }
-    // A node that has just started has no vote of its own.
+    // A node that has just started may not vote, even for itself, so it needs a peer's vote beside the arbiter's.
     let other = hearers.first { support.nodes.contains($0.node) }
     return other.map { min($0.heardUs + leaseTiming.heldLease, end) }
   }
 
   private typealias Hearer = (node: Int, heardUs: Instant)
 
-  /// When each voter last heard this node, the newest first.
+  /// The voting peers, each with the time of the last heartbeat from this node that it acknowledged, newest first.
   private var hearers: [Hearer] {
     sessions.compactMap { session in session.heardUs.map { (session.node, $0) } }.sorted { $0.heardUs > $1.heardUs }
   }
 
-  /// Notes which groups' voters know by now that they are asked.
+  /// Updates, for each quorum group, whether all voters know that the group needs their votes.
   private mutating func reviewActivations(_ turn: inout Turn) {
     guard counters.contains(.isUnsettled) else { return }
     let hearers = hearers
     for index in groups.indices where groups[index].settings.safety == .quorum {
       guard let new = groups[index].nextActivation else { continue }
-      // A serving master must be granted the group first, so that it continues without a gap.
+      // A serving master needs a majority's grant before the quorum is enforced, so that it continues without a gap.
       let isServing = groups[index].needsLease && !groups[index].needsMajority
       if isServing, grantedUntil(groups[index].support(of: settings.here), hearers).map({ $0 <= turn.now }) ?? true {
         if settings.majority > settings.nodes.count { claimArbiter(for: index, &turn) }
@@ -135,7 +136,8 @@ extension Node {
   mutating func stepDownWithoutMajority(_ turn: inout Turn) {
     let reason = noMajority(at: turn.now)
     updateAll(&turn) { group, pass in
-      // An announcement of any group may have been left out with the effects that needed the lease.
+      // A BGP announcement of any group may have been skipped with the effects that needed the lease, so all are
+      // resent.
       group.delivery.outdateRoutes()
       if group.needsLease, group.settings.safety == .quorum {
         group.stepDown(because: reason, &pass)
@@ -143,8 +145,8 @@ extension Node {
     }
   }
 
-  /// Lets go of the groups that no majority grants any longer, just before they cost the others their quorum lease. The
-  /// voters' files may not have them.
+  /// Releases the groups that have lost their majority, just before they would make the shared quorum lease expire for
+  /// the other groups too. A group can lose its majority alone if the voters' configurations lack it.
   private mutating func dropUnsupported(_ turn: inout Turn) {
     guard let end = lease.quorumEnds, end - turn.now <= max(retryPause * 2, leaseTiming.heldLease / 8) else { return }
     let (supports, hearers) = (counters.tally.supports, hearers)
@@ -157,7 +159,7 @@ extension Node {
     }
   }
 
-  /// Why this node may not serve: the voters whose recent votes it lacks.
+  /// Returns the reason for stepping down without a majority, naming the voters whose recent votes are missing.
   ///
   /// - Parameter support: The group's votes, if the reason concerns one group.
   func noMajority(at now: Instant, _ support: Support? = nil) -> Reason {
@@ -168,26 +170,27 @@ extension Node {
       settingsIndex.members.names[$0]
     }
     let arbiter = settings.arbiter == nil ? [] : ["the arbiter"]
-    // Where the rest is a majority, this host was late with their answers. A witness that was not asked is not to blame
-    // for that.
+    // If the remaining voters form a majority, this host was merely late in handling their answers. No voter is named
+    // then, so that a witness that was never asked is not blamed.
     let isDenied = settings.nodes.count - names.count < settings.majority
     return .noMajority(missing: isDenied ? names + arbiter : [], of: settings.nodes.count + arbiter.count)
   }
 
   // MARK: Asking
 
-  /// A regular heartbeat has been sent: it is to be answered, and followed by the next in time for distant voters.
+  /// After a regular heartbeat, schedules a retry in case votes are missing, and moves the next heartbeat early enough
+  /// for high-latency voters.
   mutating func expectAnswers(_ turn: inout Turn) {
     guard counters.contains(.needsGrants) else { return quorumState.askAt = nil }
     spareArbiter(&turn)
     quorumState.sentAt = turn.now
-    // Heartbeats that follow each other within the pause must not put a repetition off for ever.
+    // A pending retry keeps its time, or heartbeats in quick succession would postpone it for ever.
     quorumState.askAt = quorumState.askAt ?? turn.now + retryPause
     let latest: Instant = turn.now + voteTiming.pace
     schedule.next = min(schedule.next ?? latest, latest)
   }
 
-  /// Asks those again that have not answered, while that matters.
+  /// When the retry is due and votes are still needed, challenges the voters that have not answered the last heartbeat.
   mutating func askVoters(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     guard let next = quorumState.askAt, turn.now >= next else { return }
     guard counters.contains(.needsGrants) else { return quorumState.askAt = nil }
@@ -201,16 +204,17 @@ extension Node {
     }
   }
 
-  /// The time until an unanswered question is repeated.
+  /// The time until an unanswered vote request is repeated.
   private var retryPause: Duration { min(askingPause, voteTiming.longestPause) }
 
-  /// How long an answer may take before its question counts as lost.
+  /// How long to wait for a peer's answer before the request counts as lost.
   var askingPause: Duration {
     max(timing.challengeSpacing, (sessions.map(\.worstRoundTrip).max() ?? .zero) * 2)
   }
 
   var voteTiming: VoteTiming {
-    // An arbiter that is too slow in any case is not asked ever earlier: holding its vote delays a failover.
+    // The latency is capped so that a hopelessly slow arbiter is not asked ever earlier: holding its vote delays a
+    // failover.
     let latency: Duration = min(quorumState.arbiter.latency, timing.interval)
     return VoteTiming(
       timing: leaseTiming,

@@ -1,4 +1,5 @@
-// What people ask of a node: handovers, maintenance, and to stop. A new configuration has a file of its own.
+// Handles the operator's commands: manual handovers, maintenance and stopping. Reloads are in
+// Node+Reconfiguration.swift.
 
 import Base
 import Settings
@@ -40,7 +41,7 @@ extension Node {
     updateAll(&turn)
   }
 
-  /// Ends when nothing is held here any more and every successor has what it was promised.
+  /// Completes a shutdown once the node holds no group and all its handovers have finished, or the deadline has passed.
   mutating func reviewShutdown(_ turn: inout Turn) {
     guard let deadline = stopDeadline else { return }
     guard !counters.contains(.isOwed) || turn.now >= deadline else { return }
@@ -51,13 +52,13 @@ extension Node {
       groups[index].withPass(context, &turn.outbox) { _ = $0.withdraw($0.settings.virtualAddresses, &$1) }
     }
     for index in groups.indices { groups[index].withPass(context, &turn.outbox) { $0.endDrain(.deadline, &$1) } }
-    // Sent three times: it cannot be repeated later.
+    // The shutdown notice is sent three times, because the agent exits and cannot repeat a lost one later.
     for _ in 0..<3 {
       for index in sessions.indices { sendAll(to: index, flags: .leaving, &turn) }
     }
     turn.outbox.effects.append(.left)
   }
 
-  /// The longest that a departure may take, apart from hooks and drains that it waits for.
+  /// The longest that a shutdown may take, not counting the hooks and drains that it waits for.
   static let leaveTime: Duration = .seconds(3)
 }

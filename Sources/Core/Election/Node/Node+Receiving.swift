@@ -4,8 +4,8 @@ import Base
 import Heartbeats
 
 extension Node {
-  /// Refuses a datagram by its header alone where it can change nothing, whatever else it says; to be asked before its
-  /// MAC is verified. Whether it is refused.
+  /// Returns whether a datagram can be dropped on its header alone, because its contents could change nothing. Call
+  /// this before verifying the MAC.
   package mutating func refuse(_ header: HeartbeatHeader, at now: Instant) -> Bool {
     guard let index = session(of: header) else {
       rejected.misaddressed += 1
@@ -50,7 +50,8 @@ extension Node {
       rejected.unadmitted += 1
       guard sessions[index].takeChallenge(at: turn.now) else { return }
       let nonce = sessions[index].admissionChallenge(at: turn.now, using: &generator)
-      // On all paths: the one that it is heard by may lead in that direction only, and another in the other.
+      // The challenge goes out on all paths, because the path on which the peer was heard may work in one direction
+      // only.
       for path in sessions[index].paths.indices {
         send([], to: index, path: path, challenge: nonce, response: heartbeat.challenge, &turn)
       }
@@ -59,7 +60,7 @@ extension Node {
       if hasRestarted { noteRestart(of: sessions[index], &turn) }
       // Ignore the group records of a node that is shutting down.
       if !isLeaving { hear(heartbeat, from: index, &turn) }
-      // The new incarnation gets to know everything at once, and again.
+      // A newly admitted peer gets the state of all groups at once, and again in the next few heartbeats.
       schedule.repeats = Self.repeatsOfAdmission
       sendAll(to: index, response: heartbeat.challenge, &turn)
     case .accepted(let isNewest):
@@ -126,14 +127,14 @@ extension Node {
       if change == .changed {
         changed.append(group)
       } else if record.handover == .release, record.handoverPeer == settingsIndex.members.ids[settings.here] {
-        // The old master has not seen the answer yet.
+        // A repeated release means that the old master has not seen this node's answer, so the group is reported again.
         turn.changed.append(group)
       }
     }
     if !changed.isEmpty { update(changed, &turn) }
   }
 
-  /// Has every group conclude anew if a peer stands otherwise than before.
+  /// Logs a change of a peer's status since `before`, and re-evaluates all groups. Does nothing without a change.
   mutating func noteStatus(of index: Int, since before: PeerStatus, _ turn: inout Turn) {
     let status = PeerStatus(sessions[index])
     guard status != before else { return }

@@ -1,4 +1,4 @@
-// A new configuration comes into force without a change of master: state carries over by name.
+// Applies a new configuration without changing any master. Sessions and groups keep their state, matched by name.
 
 import Base
 import Heartbeats
@@ -12,7 +12,7 @@ extension Node {
     let result = assignment(at: turn.now)
     adopt(result.groups, under: fingerprint, &turn)
     quorumState.reviewVoters(settingsIndex.members)
-    // Sessions and records go by a node's position, which may have changed.
+    // Sessions and records refer to nodes by index, and a reload may change the indices.
     let formerPositions = new.nodes.map { node in old.nodes.firstIndex { $0.name == node.name } }
     for session in sessions { removed.lastNumbers[session.id] = session.lastSent }
     sessions = new.peers.map { node in
@@ -24,18 +24,18 @@ extension Node {
     schedule.intervals.adaptive.excuseStalls(after: turn.now)
     if new.timing != old.timing || new.interval != old.interval, schedule.next != nil { schedule.next = turn.now }
     reconfigureGroups(from: old.groups, formerPositions, &turn)
-    // Groups have other positions now, and all of them are reported anyway.
+    // The recorded group indices are stale after the reload, and all groups are reported below anyway.
     turn.changed.removeAll()
     turn.outbox.journal(.reconfigured)
     note(result, &turn)
     updateAll(&turn) { $1.tellPeers() }
   }
 
-  /// Has the groups follow the settings in force.
+  /// Adds, renames, updates and removes groups to match the settings in effect.
   ///
   /// - Parameters:
-  ///   - former: What has been in force until now.
-  ///   - formerPositions: Where each node stood before; nil for a new one.
+  ///   - former: The previous group settings.
+  ///   - formerPositions: Each node's previous index; nil for a new node.
   mutating func reconfigureGroups(from former: [GroupSettings], _ formerPositions: [Int?], _ turn: inout Turn) {
     let context = context(at: turn.now)
     Announcer.withdraw(from: former, notIn: settings.groups, &turn.outbox)
@@ -79,8 +79,8 @@ extension Node {
     counters = GroupCounters(&groups, on: settings.here)
   }
 
-  /// Puts in each place the group that goes on there, or a new one. Those at the front that keep their places are not
-  /// copied.
+  /// Reorders `groups` to match the new settings, and creates the new groups. Leading groups that keep their indices
+  /// are not copied.
   private mutating func arrangeGroups(by origins: [Int?], at now: Instant) {
     let kept = origins.indices.first { origins[$0] != $0 } ?? origins.count
     let others = origins.indices[kept...].map { index in
@@ -92,8 +92,8 @@ extension Node {
     groups.replaceSubrange(kept..., with: others)
   }
 
-  /// The addresses of changed groups that are held here, by the new configuration: an address that comes from another
-  /// group stays where it is.
+  /// Returns the newly configured addresses of the changed groups that this node holds. These VIPs stay on the host,
+  /// even if they come from another group.
   private func staying(_ origins: [Int?], from former: [GroupSettings]) -> Set<VirtualAddress> {
     var staying: Set<VirtualAddress> = []
     for case (let index, let origin?) in origins.enumerated() {

@@ -1,5 +1,5 @@
-// A node sends a heartbeat at every interval, changes at once, and both again soon, since any one datagram may get
-// lost.
+// Sends heartbeats. A node sends one at every interval, and reports changes at once and again soon afterwards, since
+// any datagram may be lost.
 
 import Base
 import Heartbeats
@@ -8,9 +8,9 @@ import Settings
 extension Node {
   /// How many heartbeats come early after a change was sent.
   static let repeatsOfChange = 2
-  /// How many come early after a peer was admitted: it waits to hear who is master.
+  /// How many heartbeats are sent early after a peer was admitted, since that peer is waiting to learn who is master.
   static let repeatsOfAdmission = 10
-  /// How early they come.
+  /// The time between the early heartbeats that repeat a change.
   static let repeatDelay: Duration = .milliseconds(20)
 
   /// How long a report on all groups keeps this node and its peers busy.
@@ -19,12 +19,12 @@ extension Node {
   /// The least time between two heartbeats. Thousands of groups take a while to send and to read.
   var speakingTime: Duration {
     guard settingsIndex.pacing > .zero else { return reportingTime }
-    // A slow host falls behind with so many reports, which its answers show. More of them would keep it from catching
-    // up.
+    // Long round trips show that a slow host is falling behind with the group records. Sending more often would keep it
+    // from catching up.
     return max(reportingTime, min(askingPause, timing.interval))
   }
 
-  /// Sends the regular heartbeat, and sets the time of the next: a little early, so that nodes do not fall into step.
+  /// Sends the regular heartbeat and schedules the next, randomly a little early so that nodes do not synchronise.
   mutating func sendHeartbeat(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     schedule.isMute = false
     if !turn.changed.isEmpty { schedule.repeats = max(schedule.repeats, Self.repeatsOfChange) }
@@ -42,7 +42,7 @@ extension Node {
     for index in spoken {
       sessions[index].spokenAt = turn.now
       let needsProof = sessions[index].bootID == nil || sessions[index].isChallenged(at: turn.now)
-      // Voters answer a master at once; but for those whose vote it does not need.
+      // A nonce makes the peer answer at once. A master sends one to each voter whose vote it needs.
       let isAsked = awaitsEchoes || counters.contains(.needsGrants) && needsVote(of: sessions[index])
       let question = isAsked ? generator.nonce() : 0
       let challenge = needsProof ? sessions[index].admissionChallenge(at: turn.now, using: &generator) : question
@@ -67,7 +67,7 @@ extension Node {
     }
   }
 
-  /// Has the next regular heartbeat, which may be a minute away, come soon, and so those after it.
+  /// Brings the next few regular heartbeats forward, since the next one may otherwise be a minute away.
   mutating func repeatSoon(at now: Instant) {
     schedule.repeats = max(schedule.repeats, Self.repeatsOfChange)
     let soon = now + max(Self.repeatDelay, speakingTime)
@@ -89,13 +89,14 @@ extension Node {
     }
   }
 
-  /// Says nothing of any group to a peer, over every path.
+  /// Sends a heartbeat without group records to a peer, over every path.
   mutating func sendEmpty(to node: Int, _ turn: inout Turn) {
     guard let index = sessions.firstIndex(where: { $0.node == node }), schedule.next != nil else { return }
     for path in sessions[index].paths.indices { send([], to: index, path: path, &turn) }
   }
 
-  /// Asks whether a peer's paths carry large datagrams, where that is worth knowing: with as many reports as one takes.
+  /// Probes whether a peer's paths carry large datagrams, by sending a challenge filled with group records on each path
+  /// whose probe is due.
   private mutating func askForSizes(
     of index: Int,
     _ turn: inout Turn,
@@ -131,7 +132,7 @@ extension Node {
     if parts.count > 1 { sessions[index].paths[path].size.noteCut() }
     for part in parts {
       append(heartbeat, with: part, to: index, path: path, &turn)
-      // One answer will do for all parts.
+      // Only the first datagram carries the challenge, since one answer is enough.
       heartbeat.challenge = 0
     }
   }
@@ -150,7 +151,7 @@ extension Node {
     turn.outbox.effects.append(.send(heartbeat, to: sessions[index].node))
   }
 
-  /// What all parts of a report to a peer have in common.
+  /// Returns a heartbeat for a peer without group records, as the template for all datagrams of one report.
   private func heartbeat(to index: Int, flags: Heartbeat.Flags, at now: Instant) -> Heartbeat {
     var heartbeat: Heartbeat = blankHeartbeat
     heartbeat.flags = flags
@@ -164,13 +165,14 @@ extension Node {
   private func hostRecord(at now: Instant) -> HostRecord? {
     guard var record = host.record(maintenanceEnd: maintenance.until.map { max($0, now) }) else { return nil }
     guard settingsIndex.hasQuorum else { return record }
-    // A master that reaches every voter could not tell otherwise that its standby would find no majority.
+    // The unreachable voters are reported because a master could not otherwise tell that its standby would find no
+    // majority.
     record.unreachedVoters = sessions.compactMap { $0.isTwoWay ? nil : settingsIndex.members.ids[$0.node] }
     record.lacksArbiter = settings.arbiter != nil && quorumState.arbiter.lease?.ends ?? now <= now
     return record
   }
 
-  /// What every heartbeat of this node says.
+  /// A heartbeat with only the fields that are the same for all peers and paths.
   var blankHeartbeat: Heartbeat {
     Heartbeat(
       cluster: settingsIndex.clusterID,
@@ -194,7 +196,8 @@ extension Node {
     )
   }
 
-  /// Has the received frames counted with each heartbeat while a takeover from or by a silent peer may be provisional.
+  /// Requests the interfaces' receive counters with each heartbeat while a peer is silent and a takeover may be
+  /// provisional. The counters later show which node was cut off.
   mutating func watchTraffic(_ turn: inout Turn) {
     var isWanted: Bool = false
     for index in sessions.indices where !sessions[index].isOnDemand && settingsIndex.longestRideThrough > .zero {

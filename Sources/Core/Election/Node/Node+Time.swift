@@ -1,4 +1,4 @@
-// Timer work: verdicts on silent peers, ends of pauses, and the next heartbeat.
+// Handles the timer: judges silent peers, ends expired waits, and sends the next heartbeat.
 
 import Base
 import Heartbeats
@@ -20,7 +20,7 @@ extension Node {
     if let next = schedule.next, turn.now >= next { sendHeartbeat(&turn, using: &generator) }
   }
 
-  /// Judges the silence of a peer.
+  /// Challenges a silent peer or declares it dead, whichever is due.
   private mutating func judge(_ index: Int, _ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     let before = PeerStatus(sessions[index])
     switch sessions[index].judge(at: turn.now) {
@@ -40,7 +40,7 @@ extension Node {
     }
   }
 
-  /// Has a few of the groups that a suspect holds ping their VIPs.
+  /// Re-evaluates a few of the groups whose master is the suspect peer, so that they ping their VIPs.
   private mutating func wakeScouts(of node: Int, _ turn: inout Turn) {
     guard settings.pingsVIP, settings.isGated else { return }
     var scouts: [Int] = []

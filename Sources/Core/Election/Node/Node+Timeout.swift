@@ -1,5 +1,5 @@
-// The timeout in force: the configured one, or a longer one after stalls. Only the lease follows it. A node's other
-// waits stay short, so a noisy standby takes over as fast as a calm one.
+// Manages the effective timeout, which is the configured one or, after stalls, a longer one. Only the lease grows with
+// it. A node's other waits stay short, so a standby that often stalls takes over as fast as any other.
 
 import Base
 import Heartbeats
@@ -18,7 +18,7 @@ extension Node {
     )
   }
 
-  /// Whether the lease waits for the peers to hear of a longer timeout.
+  /// Whether a longer lease is waiting for the peers to acknowledge the longer timeout.
   var awaitsEchoes: Bool { targetInterval > schedule.intervals.own.leased }
 
   private var targetInterval: Duration {
@@ -26,7 +26,7 @@ extension Node {
     guard let demand = schedule.intervals.adaptive.demand else { return configured }
     let timeout: Duration = min(demand.timeout, settingsIndex.longestTimeout)
     let wanted: Duration = Timing(interval: configured, timeout: timeout).interval
-    // An absent node would not know how long to wait when it returns.
+    // The timeout grows only while all peers are in contact, because an absent peer would not learn how long to wait.
     return sessions.allSatisfy(\.isTwoWay) ? wanted : max(configured, min(wanted, schedule.intervals.own.leased))
   }
 
@@ -35,9 +35,9 @@ extension Node {
     schedule.intervals.adaptive.note(stall, interval: settings.interval)
   }
 
-  /// Takes the end of a peer's silence. This node cannot tell whose fault that was.
+  /// Records a peer's silence, which has just ended, as a stall. This node cannot tell which side caused the silence.
   ///
-  /// - Parameter wasDead: Whether the peer had been given up.
+  /// - Parameter wasDead: Whether the peer had been declared dead.
   mutating func noteSilence(of index: Int, since lastHeard: Instant, wasDead: Bool, at now: Instant) {
     // One lost heartbeat is no stall, and a peer with another configuration may send less often.
     let hasMissedTwo: Bool = now - lastHeard > settings.interval * 5 / 2 && sendsAsOften(sessions[index])
@@ -71,7 +71,7 @@ extension Node {
     turn.outbox.journal(.timeoutChanged(timeout))
   }
 
-  /// The longest interval by which this node, or one whose lease may still run, is known to live.
+  /// Returns the longest heartbeat interval announced by this node or by any node whose lease may still be running.
   func longestInterval(at now: Instant) -> Duration {
     var longest = schedule.intervals.own.announced
     if let former = schedule.intervals.former, now < former.until { longest = max(longest, former.interval) }
@@ -79,12 +79,13 @@ extension Node {
     return longest
   }
 
-  /// Keeps that interval for the next incarnation when it has changed: a peer may die unheard while this agent is away.
+  /// Saves the cluster's longest heartbeat interval to the state file when it changes. After a restart, the agent needs
+  /// it to wait out the lease of a peer that died in the meantime.
   mutating func keepInterval(_ turn: inout Turn) {
     let longest = longestInterval(at: turn.now)
     guard longest != schedule.intervals.kept else { return }
     schedule.intervals.kept = longest
-    // The write is to start before the echo that lets a peer lengthen its lease.
+    // The effect goes first, so that the write starts before the acknowledgement that lets a peer lengthen its lease.
     turn.outbox.effects.insert(.keepInterval(longest), at: 0)
   }
 }

@@ -1,8 +1,9 @@
 // One node of the cluster: its sessions with the peers, its groups, and the heartbeats that tie them together.
 //
-// This is the seam. Whatever happens comes in through `handle` with a time; whatever is to be done comes out as
-// effects, in order. There is no clock, no randomness and no I/O in here: the daemon and the simulator drive the
-// same code. A timer that fires early, late or twice does no harm; firing late is itself a fact, and a telling one.
+// This is the boundary between logic and I/O. Every event enters through `handle` with a time, and every action comes
+// out as an ordered list of effects. The node has no clock, randomness or I/O of its own, so the daemon and the
+// simulator drive the same code. A timer that fires early, late or twice does no harm, and a late one tells the node
+// that it stalled.
 //
 // Only a timer concludes anything from silence. The caller must deliver received datagrams before a due timer, so that
 // a stalled agent reads its peers' heartbeats before it declares them dead.
@@ -38,7 +39,7 @@ package struct Node: Hashable, Codable, Sendable {
   var quorumState: QuorumState
   var budgets = Budgets()
   var shutdown: Shutdown = .none
-  /// Heartbeats that were authentic and yet not for us, or not fresh.
+  /// Counts of authentic heartbeats that were rejected as misaddressed or not fresh.
   package internal(set) var rejected = Rejections()
 
   /// A node that has not started yet.
@@ -69,7 +70,8 @@ package struct Node: Hashable, Codable, Sendable {
     links = HostLinks(at: now)
   }
 
-  /// Has these groups of the configuration in force from now on; sessions and groups are adapted by the caller.
+  /// Puts the configuration file into effect with the given groups. The caller must update the sessions and group
+  /// states.
   mutating func adopt(_ groups: [GroupSettings], under fingerprint: UInt64, _ turn: inout Turn) {
     let lifetime: AddressLifetime = addressLifetime
     settings = reconciliation.file
@@ -78,15 +80,15 @@ package struct Node: Hashable, Codable, Sendable {
     refreshAddresses(given: lifetime, &turn)
   }
 
-  /// Whether the agent is to end, and lets go of what it holds.
+  /// Whether the agent is shutting down or has finished doing so.
   package var isLeaving: Bool { shutdown != .none }
-  /// Whether it has let go: its last effects end it, and it concludes nothing more.
+  /// Whether the shutdown is complete. The node then ignores all inputs, and its last effects end the agent.
   package var hasLeft: Bool { shutdown == .done }
-  /// When a stop is over at the latest; nil unless one is under way.
+  /// The deadline of the shutdown in progress; nil if none is in progress.
   package var stopDeadline: Instant? { if case .under(let deadline, _) = shutdown { deadline } else { nil } }
   /// The time spans of the configured timeout, or of a shorter one that is still in force.
   package var timing: Timing { Timing(interval: min(schedule.intervals.own.leased, settings.timing.interval)) }
-  /// Whether any group is on its way to another node or from there.
+  /// Whether any group is moving to or from this node.
   package var isMoving: Bool { counters.contains(.isMoving) }
   package var addressLifetime: AddressLifetime {
     let interval: Duration = max(schedule.intervals.own.leased, settings.timing.interval)
@@ -98,24 +100,24 @@ package struct Node: Hashable, Codable, Sendable {
   /// When the next heartbeat is due; nil before the start.
   package var nextHeartbeat: Instant? { schedule.next }
 
-  /// The addresses of each group that are here, as far as the node knows.
+  /// The VIPs that this node believes to be on its host, for each group that it holds.
   package var held: [(group: WireID, addresses: [VirtualAddress])] {
     groups.compactMap { $0.isHolding ? ($0.id, $0.servable) : nil }
   }
 
-  /// The addresses of each group that are here for a drain.
+  /// The VIPs that stay on this host for each group that is draining.
   package var draining: [(group: WireID, addresses: [VirtualAddress])] {
     groups.compactMap { $0.isDraining ? ($0.id, $0.drained) : nil }
   }
 
-  /// Whether this node and another, by its position, hear each other.
+  /// Whether this node and the peer at index `node` hear each other.
   package func isTwoWay(with node: Int) -> Bool { sessions.contains { $0.node == node && $0.isTwoWay } }
 
-  /// When `handle(.timer)` is wanted at the latest; nil before the start and after the end. After a timer it lies
-  /// ahead; after any other input it may have come.
+  /// The latest time at which to call `handle(.timer)`; nil before the start and after shutdown. After a timer input
+  /// the deadline is in the future, but after any other input it may already be due.
   package var nextDeadline: Instant? {
     guard !hasLeft, var earliest = schedule.next else { return nil }
-    // By index: a copy of each would cost more than the question, which is asked all the time.
+    // The loop uses indices because copying each session would dominate the cost of this frequently read property.
     for index in sessions.indices { earliest = min(earliest, sessions[index].nextDeadline ?? earliest) }
     earliest = min(earliest, counters.deadlines.earliest ?? earliest)
     earliest = min(earliest, maintenance.until ?? earliest, health.holdDownUntil ?? earliest)
@@ -127,7 +129,7 @@ package struct Node: Hashable, Codable, Sendable {
 
   // MARK: One turn
 
-  /// Takes in what happened and says what is to be done, in order.
+  /// Processes one input, and returns the effects to perform, in order.
   package mutating func handle(
     _ input: Input,
     at now: Instant,
@@ -136,8 +138,8 @@ package struct Node: Hashable, Codable, Sendable {
     handle([input], at: now, using: &generator)
   }
 
-  /// The same for several things that happened together, such as the kernel's answers for a thousand groups: the peers
-  /// hear of all of them at once, and the kernel is asked once for what follows.
+  /// Processes several inputs in one turn, such as the kernel's answers for a thousand groups, and returns the effects.
+  /// The peers then get one report, and the resulting kernel requests are batched.
   package mutating func handle(
     _ inputs: [Input],
     at now: Instant,
@@ -150,7 +152,8 @@ package struct Node: Hashable, Codable, Sendable {
     noticeLateness(&turn)
     noticeLossOfQuorumLease(&turn)
     for input in inputs { take(input, &turn, using: &generator) }
-    // Host facts arrive before the start. Until then nothing is done, and the last incarnation's memory stays as it is.
+    // Facts about the host arrive before `.start`. Until then the node takes no action and leaves its saved state
+    // alone.
     guard schedule.next != nil else { return turn.outbox.effects }
     health.lastTurn = now
     speakOnceClean(at: now)
@@ -201,7 +204,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .addressFaults(let addressFaults):
       setAddressFaults(addressFaults, &turn)
     case .addressesChanged(let id, let operation, let failure):
-      // The gate that opens now must stay open.
+      // A nearly expired lease is renewed first, so that the gate does not close right after it opens for the new VIPs.
       if failure == nil { lengthenLease(&turn, using: &generator) }
       update(id, &turn) { $0.addressesChanged(operation: operation, failure: failure, &$1) }
       if removed.noteRemoval(of: id, operation: operation) { repeatSoon(at: turn.now) }
@@ -252,17 +255,17 @@ package struct Node: Hashable, Codable, Sendable {
     updateAll(&turn) { $0.start(&$1) }
   }
 
-  /// Speaks as soon as nothing of an earlier incarnation is left: until then that one is dying silently, and the peers
-  /// wait for its lease to run out. Should the kernel refuse to clean up, the node speaks after a detection time all
-  /// the same.
+  /// Starts sending heartbeats once the VIPs left by the agent's previous run are removed. Until then the node is
+  /// silent, so its peers wait for the old lease to expire. If the kernel refuses the cleanup, the node starts sending
+  /// after one detection time anyway.
   private mutating func speakOnceClean(at now: Instant) {
     guard schedule.isMute, schedule.next != nil, !counters.contains(.isCleaning) else { return }
     schedule.isMute = false
     schedule.next = now
   }
 
-  /// Sends a heartbeat that is due, though so much is there to read that the timer cannot fire. An agent that has been
-  /// away first reads for a moment, if its lease lasts for that: another node may be master by now.
+  /// Sends an overdue heartbeat when a flood of input keeps the timer from firing. An agent that has stalled first
+  /// reads queued heartbeats for a moment, if its lease lasts that long, because another node may have become master.
   private mutating func speakWhileReading(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     guard !schedule.isMute, let next = schedule.next, turn.now - next > Timing.catchUp else { return }
     if let end = health.catchUpUntil, turn.now < end, lease.ends.map({ $0 - turn.now > Timing.catchUp * 2 }) ?? true {

@@ -4,7 +4,7 @@ import Base
 import Heartbeats
 import Settings
 
-/// Whether a node is in maintenance, and until when; without an end when that is nil.
+/// Whether a node is in maintenance, and until when. A nil `until` means indefinitely.
 package struct Maintenance: Hashable, Codable, Sendable {
   package let isOn: Bool
   package let until: Instant?
@@ -12,12 +12,12 @@ package struct Maintenance: Hashable, Codable, Sendable {
   package init(isOn: Bool, until: Instant? = nil) { (self.isOn, self.until) = (isOn, isOn ? until : nil) }
 }
 
-/// Whether the agent is to end.
+/// The progress of the agent's shutdown.
 enum Shutdown: Hashable, Codable, Sendable {
   case none
-  /// It lets go of what it holds, until this time at the latest. In a hurry it waits for no drain.
+  /// The node is releasing its groups, until `deadline` at the latest. A hurried shutdown waits for no drain.
   case under(deadline: Instant, isHurried: Bool)
-  /// It has let go.
+  /// The shutdown is complete.
   case done
 
   var isHurried: Bool { if case .under(_, true) = self { true } else { false } }
@@ -28,33 +28,33 @@ extension Node {
   package struct Rejections: Hashable, Codable, Sendable {
     /// From another cluster, to another node, or from an unknown sender.
     package var misaddressed = 0
-    /// Sequence numbers that were not new.
+    /// Heartbeats that were rejected as replays, such as those with a used sequence number.
     package var replayed = 0
-    /// From an incarnation that has not answered a challenge.
+    /// Heartbeats from a peer's agent that has not answered its admission challenge yet.
     package var unadmitted = 0
   }
 
   package mutating func forgetRejections() { rejected = Rejections() }
 
-  /// What an earlier incarnation of this node left to be known.
+  /// The state that the agent's previous run saved.
   package struct Memory: Hashable, Sendable {
     /// The highest term known of each group.
     package var terms: [WireID: UInt64]
     /// Whether the node was put into maintenance.
     package var maintenance: Maintenance
-    /// The longest interval by which a node of the cluster was known to live; nil when that is not known.
+    /// The longest heartbeat interval that any node was known to announce; nil if unknown.
     package var interval: Duration?
-    /// The names of the nodes on which all had last agreed; nil when that is not known.
+    /// The names of the voting nodes that the whole cluster last agreed on; nil if unknown.
     package var voters: Set<String>?
-    /// Whether it was killed on this running kernel, so that the connections that it served may still be open.
+    /// Whether the previous agent was killed since the host booted, so that its clients' connections may still be open.
     package var wasKilled = false
     /// The last term in which this node was master of each group.
     package var masterTerms: [WireID: UInt64] = [:]
-    /// The manual handovers by which it had groups.
+    /// For each group that this node got by a manual handover, that handover.
     package var handovers: [WireID: LastingHandover] = [:]
-    /// The groups that it had when it ended.
+    /// The groups that this node was master of when the previous agent ended.
     package var incumbencies: [WireID: Incumbency] = [:]
-    /// The past of each group's database.
+    /// The saved history of each group's database role (primary or replica).
     package var roles: [WireID: RoleMemory] = [:]
     /// Each group's `handover-only` list in force.
     package var handoverOnly: [WireID: HandoverOnlyRecord] = [:]
@@ -81,21 +81,21 @@ extension Node {
   }
 }
 
-/// What one input leads to.
+/// Collects the effects and changes of one call of `Node.handle`.
 struct Turn {
   let now: Instant
-  /// The lease as it stood before.
+  /// The lease at the start of the turn.
   let former: Lease
   var outbox = Outbox()
-  /// The groups that the peers must hear of, by position.
+  /// The indices of the groups whose changes must be reported to the peers.
   var changed: [Int] = []
-  /// Whether any group may have changed at all.
+  /// Whether any group may have changed during this turn.
   var hasRecounted = false
 
   init(at now: Instant, under lease: Lease) { (self.now, former) = (now, lease) }
 }
 
-/// How fast the groups of a node may move and ping, all together.
+/// The node-wide rate limits for moving groups and for pinging VIPs.
 struct Budgets: Hashable, Codable, Sendable {
   var moves = Pacer()
   var pings = PingBudget()

@@ -6,19 +6,19 @@ import Heartbeats
 import Settings
 
 package struct NodeStatus: Sendable {
-  /// When, by the node's clock.
+  /// The time of the snapshot, on the node's clock.
   package let time: Instant
   /// The configuration in force, and its fingerprint.
   package let settings: ClusterSettings
   package let fingerprint: UInt64
   package let maintenance: Maintenance
-  /// What the peers are told of this host.
+  /// The facts about this host that heartbeats report to the peers.
   package let host: HostFacts
   /// When the lease ends; nil when nothing is held.
   package let leaseEnds: Instant?
   package let timeout: TimeoutStatus
   package let addressLifetime: AddressLifetime
-  /// When a stop is over at the latest; nil unless the agent is stopping.
+  /// The deadline of the shutdown in progress; nil unless the agent is stopping.
   package let stopDeadline: Instant?
   /// How often the agent was late by more than an interval.
   package let timesLate: Int
@@ -28,12 +28,13 @@ package struct NodeStatus: Sendable {
   /// The groups, in the order of the configuration.
   package let groups: [GroupStatus]
   package let disagreements: [Disagreement]
-  /// Why the arbiter's vote does not stand in for a node's; nil when it does.
+  /// The peer that may be using another etcd cluster, so that the arbiter cannot replace a node's vote; nil if there is
+  /// none.
   package let arbiterDispute: ArbiterDispute?
 
-  /// The session with a node, by its position; nil for this one.
+  /// Returns the session with the node at the given index; nil for this node's own index.
   package func session(with node: Int) -> PeerSession? { sessions.first { $0.node == node } }
-  /// Whether any group is on its way to another node or from there.
+  /// Whether any group is moving to or from this node.
   package var isMoving: Bool { groups.contains(where: \.isMoving) }
 }
 
@@ -59,7 +60,7 @@ extension Node {
     )
   }
 
-  /// How a group stands here; nil when it is not configured (any more).
+  /// Returns a group's status on this node; nil if the group is not configured.
   package func status(of group: WireID, at now: Instant) -> GroupStatus? {
     index(of: group).map { groups[$0].status(context(at: now)) }
   }

@@ -1,19 +1,19 @@
-// Another node's assignment in the words of this one: a group that has another name there, and the same addresses, is
-// the same group.
+// Translates a peer's assignment of VIPs to groups into this node's group names. A peer's group that has another name
+// but the same addresses counts as the same group.
 
 import Base
 import Settings
 
-/// Where another live node has addresses.
+/// Tells in which group a live peer has each address.
 struct AssignedPeer {
-  /// Where it has one.
+  /// The group in which a peer has one address, and the peer's state in that group.
   struct Placement {
     let node: Int
-    /// The node's first address, which decides between nodes.
+    /// The peer's first node address. The greater address wins when nodes disagree.
     let rank: IPAddress
-    /// The group, by its name here if it has one.
+    /// The group's local id, or the peer's id if this node has no matching group.
     let group: WireID
-    /// Whether the group has another name there.
+    /// Whether the peer knows the group under another name.
     let isRenamed: Bool
     let isMaster: Bool
     /// Whether the node's configuration has the address in another group.
@@ -23,10 +23,11 @@ struct AssignedPeer {
   let rank: IPAddress
   private let node: Int
   private let assignment: PeerAssignment
-  /// Its groups as master, and the others. An address that moves between groups counts where it is served.
+  /// The peer's addresses in the groups that it is master of (`held`) and in its other groups. An address that is
+  /// moving between groups counts for the group that serves it.
   private let held: AddressIndex
   private let others: AddressIndex
-  /// The names here of groups that have others there.
+  /// Maps the peer's group ids to the local ids, for groups whose names differ.
   private let names: [WireID: WireID]
 
   init(_ node: Int, _ file: ClusterSettings, _ assignment: PeerAssignment, known: Set<WireID>) {
@@ -47,7 +48,7 @@ struct AssignedPeer {
     names = unknown.compactMapValues { owners[$0.addresses] }
   }
 
-  /// Where the node has an address; nil when it has not.
+  /// Returns the group in which the peer has the address, or nil if the peer does not have the address.
   func placement(of address: IPAddress) -> Placement? {
     guard let id = held.group(of: address) ?? others.group(of: address), let entry = assignment.entries[id] else {
       return nil

@@ -1,12 +1,12 @@
-// A reload of thousands of groups changes a few. To follow each address of the others through all configurations would
-// take longer than a lease lasts, and leave it where it is.
+// A reload usually changes only a few of thousands of groups. Looking up every address of the unchanged groups in all
+// nodes' configurations would take longer than a lease lasts and change nothing, so those groups are skipped.
 
 import Base
 import Settings
 
 extension Assignment {
-  /// The assignment of all addresses, as `result()` has it. Only that of the groups which differ somewhere is worked
-  /// out.
+  /// Returns the same assignment as `result()`, but computes it only for groups that a reload changed or that differ on
+  /// a peer.
   ///
   /// The parameters are those of `init`.
   static func result(
@@ -26,7 +26,7 @@ extension Assignment {
     let others = peers.map { ($0.node, $0.1.only { undisputed[$0] == nil }) }
     var result = Assignment(part, former: formerPart, isHeld: { isHeld(positions[$0]) }, peers: others).result()
 
-    // All in the order of the file, and then those that it has no more.
+    // The result lists the groups in the order of the configuration file, followed by groups that the file has dropped.
     var rest = Array(zip(result.groups, result.leaving))[...]
     let isAsInFile = result.groups == part.groups
     (result.groups, result.leaving) = (isAsInFile ? file.groups : [], [])
@@ -46,7 +46,7 @@ extension Assignment {
     return result
   }
 
-  /// The addresses of the groups that have had just these until now.
+  /// Returns the addresses of each group whose addresses are the same as in the `former` settings.
   private static func unchanged(
     _ groups: [GroupSettings],
     _ ids: [WireID],
@@ -58,7 +58,7 @@ extension Assignment {
     for index in ids.indices {
       guard let position = positions[ids[index]], former[position].hasSameAddresses(as: groups[index]) else { continue }
       let spans = AddressSpans(identifying: groups[index])
-      // So many may take in those of other groups.
+      // At the maximum number of ranges, the ranges may have been widened to cover addresses of other groups.
       if spans.spans.count < AddressSpans.most { unchanged[ids[index]] = spans }
     }
     return unchanged
@@ -66,7 +66,8 @@ extension Assignment {
 }
 
 extension PeerAssignment {
-  /// Takes out the groups that this node has with other addresses, or of which it has an address in another group.
+  /// Removes from `groups` each group for which this peer reports other addresses, or one of whose addresses the peer
+  /// has in another group.
   fileprivate func dispute(_ groups: inout [WireID: AddressSpans]) {
     let different = entries.filter { !$1.leaving.isEmpty || groups[$0] != $1.addresses }
     guard !different.isEmpty else { return }

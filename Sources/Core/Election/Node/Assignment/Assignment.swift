@@ -1,24 +1,24 @@
-// In which group each address is while the nodes' configurations disagree, as during a rolling reload: a group has been
-// renamed on one host, or an address has been moved to another group.
+// Decides which group each address belongs to while the nodes' configurations disagree, as in a rolling reload that
+// renames a group or moves an address to another group.
 //
 // 1. A served address stays in the group that serves it, so no node takes it under another name.
-// 2. An unserved address belongs where the node with the greatest address has it.
-// 3. The node that serves an address moves it as its own configuration says, once all others say the same.
+// 2. An unserved address belongs to the group in which the node with the greatest node address has it.
+// 3. The node that serves an address moves it as its own configuration says, once all other nodes agree.
 //
-// Every node comes to the same result from the same reports, so the groups can be elected as ever.
+// Every node computes the same result from the same reports, so the election works as usual.
 
 import Base
 import Settings
 
 struct Assignment {
   struct Result: Hashable {
-    /// The groups as they are to be in force.
+    /// The group settings to put into effect.
     var groups: [GroupSettings]
-    /// The addresses of each that the configuration has in another group.
+    /// For each entry of `groups`, the addresses that the configuration file puts in another group.
     var leaving: [AddressSpans] = []
-    /// Groups of which other nodes have all addresses under a name that is unknown here, and one such node.
+    /// Maps each group whose addresses peers have under a locally unknown group name to one of those peers.
     var holders: [WireID: Int] = [:]
-    /// Groups of which another node answers for an address, too, and has to give way.
+    /// The groups with an address that a peer serves too, where the peer must yield.
     var contested: Set<WireID> = []
     var disagreements: [Disagreement] = []
   }
@@ -26,19 +26,19 @@ struct Assignment {
   private let file: ClusterSettings
   private let former: ClusterSettings
   private let peers: [AssignedPeer]
-  /// This node's first address, which decides between nodes.
+  /// This node's first node address. The greater address wins when nodes disagree.
   private let rank: IPAddress
-  /// Where each address is now, by the names of the configuration, and whether it is answered for here.
+  /// The current group of each address, under its name in the configuration file, and whether this node serves it.
   private var places: [IPAddress: (group: WireID, isHeld: Bool)] = [:]
   private var held: Set<WireID> = []
-  /// The groups that this node has, or has had until now.
+  /// The groups in this node's configuration file or in its previous settings.
   private var known: Set<WireID>
 
   /// - Parameters:
-  ///   - file: What the configuration says.
-  ///   - former: What has been in force until now.
-  ///   - isHeld: Whether this node answers for a group of that, by position.
-  ///   - peers: The other live nodes.
+  ///   - file: The settings in this node's configuration file.
+  ///   - former: The settings that have been in effect so far.
+  ///   - isHeld: Whether this node serves the group at a given index of `former`.
+  ///   - peers: The assignments of the live peers.
   init(_ file: ClusterSettings, former: ClusterSettings, isHeld: (Int) -> Bool, peers: [(node: Int, PeerAssignment)]) {
     (self.file, self.former) = (file, former)
     rank = file.node.addresses.first ?? IPAddress(v4: 0)
@@ -83,7 +83,8 @@ struct Assignment {
       }
       result.disagreements += notes.all
     }
-    // Where others have all addresses of a group, it is theirs.
+    // A group whose addresses all belong to unknown groups of peers keeps its address list, but counts as held by a
+    // peer.
     for (home, addresses) in strays where members[home] == nil { members[home] = addresses }
     result.holders = result.holders.filter { members[$0.key] == strays[$0.key] }
     for group in file.groups + retained(members) {
@@ -97,7 +98,8 @@ struct Assignment {
     return result
   }
 
-  /// A group without VIPs cannot be served in part, so it waits as a whole while a peer serves a stand-in in another group.
+  /// Finds peers that serve a VIP-less group's identifying addresses (`standIns`) in another group. Such a group cannot
+  /// be served in part, so the whole group waits for the peer.
   private func findRivals(
     for standIns: [IPAddress],
     of home: WireID,
@@ -105,7 +107,7 @@ struct Assignment {
     _ result: inout Result
   ) {
     for address in standIns {
-      // The widened spans of another group may cover the address too.
+      // The widened address ranges of another group may cover the address too, so the home group is checked first.
       let others: [AssignedPeer.Placement] = peers.compactMap {
         $0.has(address, in: home) ? nil : $0.placement(of: address)
       }
@@ -119,10 +121,10 @@ struct Assignment {
     }
   }
 
-  /// The most spans that tell which addresses leave a group.
+  /// The maximum number of address ranges used to report the addresses that are leaving a group.
   private static let mostLeaving = 4
 
-  /// The group that an address belongs to, and the other node that answers for it there, if one does.
+  /// Returns the group that an address belongs to, and the peer that serves the address in that group, if any.
   private func group(of address: IPAddress, _ home: WireID, _ others: [AssignedPeer.Placement]) -> (
     WireID, holder: Int?
   ) {
@@ -132,18 +134,18 @@ struct Assignment {
     }
     if let server { return (server.group, server.node) }
     guard let first = others.first, first.rank > rank, known.contains(first.group) else { return (home, nil) }
-    // It may have the address there only since this node has answered for it until just now.
+    // The peer may have kept the address in the old group only because this node was serving it there a moment ago.
     return (first.isLeaving && held.contains(first.group) ? home : first.group, nil)
   }
 
-  /// Whether an address that is served here can go where the configuration has it: all others have it there, and that
-  /// group's master takes it.
+  /// Whether an address that this node serves can move to its configured group: all peers must configure it there, and
+  /// that group's master must know the address.
   private func mayMove(_ address: IPAddress, to home: WireID, _ others: [AssignedPeer.Placement]) -> Bool {
     others.allSatisfy { $0.isLeaving != ($0.group == home) }
       && (held.contains(home) || peers.allSatisfy { !$0.holds(home) || $0.placement(of: address) != nil })
   }
 
-  /// Groups that the configuration has no more, and that have addresses all the same. Their probes do not run.
+  /// Returns the groups that were removed from the configuration but still have addresses. Their probes do not run.
   private func retained(_ members: [WireID: [VirtualAddress]]) -> [GroupSettings] {
     let present = Set(file.groups.map { WireID(name: $0.name) })
     return former.groups.compactMap { group in
@@ -160,8 +162,8 @@ struct Assignment {
 }
 
 extension ClusterSettings {
-  /// For each group, the former one that it continues: that of the same name, or else the one that had most of its
-  /// addresses.
+  /// Returns, for each group, the index of its predecessor in `former`: the group of the same name, or else the group
+  /// that had most of its addresses. Nil marks a new group.
   func origins(in former: [GroupSettings]) -> [Int?] {
     let names = Dictionary(zip(former.map { $0.name }, 0...), uniquingKeysWith: min)
     let same = groups.map { names[$0.name] }

@@ -1,6 +1,6 @@
-// Which addresses another node has in which groups. Nodes tell each other only while their configurations differ: a
-// group may have another name there, or an address may be in another group.
-// Docs/Design/Election.md#configuration-mismatch says what follows.
+// Records which addresses a peer has in which groups. Nodes exchange this only while their configurations differ,
+// because a group may then have another name on the peer, or an address may be in another group. See
+// Docs/Design/Election.md#configuration-mismatch for the rules.
 
 import Base
 import Heartbeats
@@ -8,7 +8,7 @@ import Settings
 
 /// The groups of one other node, as it reports them.
 struct PeerAssignment: Hashable, Codable, Sendable {
-  /// One of its groups.
+  /// The peer's latest report on one group.
   struct Entry: Hashable, Codable, Sendable {
     var addresses: AddressSpans
     /// The addresses that the peer's configuration has in another group.
@@ -18,15 +18,15 @@ struct PeerAssignment: Hashable, Codable, Sendable {
   }
 
   private(set) var entries: [WireID: Entry] = [:]
-  /// How many groups have these addresses, and a time that no report is older than. So a datagram about a few groups
-  /// need not look at thousands.
+  /// The number of groups with each set of addresses, and a lower bound on the times of all reports. Both are cached so
+  /// that a datagram about a few groups needs no scan of thousands.
   private var uses: [AddressSpans: Int] = [:]
   private var oldestReport: Instant?
 
-  /// The most groups that are remembered: more than any configuration has.
+  /// The maximum number of groups remembered per peer, which is more than any configuration has.
   private static let most = 8192
 
-  /// The assignment of a node with the same configuration.
+  /// Creates the assignment of a peer that is assumed to run the configuration `file`.
   init(_ file: ClusterSettings, isMaster: (WireID) -> Bool, at now: Instant) {
     entries.reserveCapacity(file.groups.count)
     uses.reserveCapacity(file.groups.count)
@@ -39,17 +39,17 @@ struct PeerAssignment: Hashable, Codable, Sendable {
 
   init() {}
 
-  /// The same with some of the groups.
+  /// Returns a copy with only the groups for which `isKept` is true.
   func only(_ isKept: (WireID) -> Bool) -> PeerAssignment {
     var part = PeerAssignment()
     for (id, entry) in entries where isKept(id) { part.set(id, to: entry) }
     return part
   }
 
-  /// How many groups have just these addresses.
+  /// Returns the number of groups that have exactly these addresses.
   func groups(with addresses: AddressSpans) -> Int { uses[addresses] ?? 0 }
 
-  /// Puts an entry in the place of a former one, which is returned.
+  /// Replaces or removes a group's entry, and returns the previous entry.
   @discardableResult
   private mutating func set(_ id: WireID, to entry: Entry?) -> Entry? {
     let former = exchange(&entries[id], with: entry)
@@ -60,21 +60,22 @@ struct PeerAssignment: Hashable, Codable, Sendable {
     return former
   }
 
-  /// Takes a report on a group; whether it says anything new of addresses.
+  /// Stores the peer's record of a group. Returns whether the assignment changed.
   ///
-  /// - Parameter isSame: Whether the node reads the same configuration as this one. Then it says nothing of addresses
-  ///   once they are where that has them.
+  /// - Parameter isSame: Whether the peer has the same configuration as this node. Such a peer stops reporting
+  ///   addresses once they are in their configured groups.
   mutating func take(_ record: GroupRecord, isSame: Bool, at now: Instant) -> Bool {
-    // A mere voter names addresses to say what it votes on, and has no say in where they are.
+    // A node that only votes (priority 0) lists addresses to identify the group, and does not influence their
+    // assignment.
     guard !record.addresses.isEmpty, record.priority > 0 else {
-      // A node that has not heard of the difference yet says nothing of addresses either.
+      // A peer that has not noticed the mismatch yet also omits addresses, so an empty list alone proves nothing.
       let isOver = isSame || record.priority == 0
       return isOver && set(record.id, to: nil) != nil
     }
     let entry = Entry(
       addresses: record.addresses,
       leaving: record.leaving,
-      // Addresses in mid-handover are not free.
+      // Addresses that are being handed over still count as served.
       isMaster: record.state == .master || record.handover == .release,
       reportedAt: now
     )
@@ -84,14 +85,14 @@ struct PeerAssignment: Hashable, Codable, Sendable {
     return former != entry
   }
 
-  /// Forgets the groups that have not been reported since then. Whether there were any.
+  /// Forgets the groups that have not been reported since `time`. Returns whether any were forgotten.
   mutating func forget(olderThan time: Instant) -> Bool {
     guard let oldestReport, oldestReport < time else { return false }
     defer { self.oldestReport = entries.values.lazy.map { $0.reportedAt }.min() }
     return forget(entries.compactMap { $0.value.reportedAt < time ? $0.key : nil })
   }
 
-  /// Forgets the groups whose addresses were just reported under other names. Whether there were any.
+  /// Forgets the groups whose addresses were just reported under other names. Returns whether any were forgotten.
   mutating func forget(renamedTo records: [GroupRecord], at now: Instant) -> Bool {
     let shared = records.filter { groups(with: $0.addresses) > (entries[$0.id]?.addresses == $0.addresses ? 1 : 0) }
     guard !shared.isEmpty else { return false }
@@ -101,7 +102,7 @@ struct PeerAssignment: Hashable, Codable, Sendable {
     )
   }
 
-  /// Forgets all groups but these. Whether there were others.
+  /// Forgets all groups that are not in `known`. Returns whether any were forgotten.
   mutating func forget(allBut known: [WireID: Int]) -> Bool { forget(entries.keys.filter { known[$0] == nil }) }
 
   private mutating func forget(_ groups: [WireID]) -> Bool {
@@ -115,7 +116,7 @@ struct AddressIndex {
   private struct Entry {
     let span: ClosedRange<IPAddress>
     let group: WireID
-    /// The greatest address of this and all entries before.
+    /// The highest address in the range of this entry or of any earlier entry, which ends a backward search.
     let reach: IPAddress
   }
 
@@ -129,10 +130,10 @@ struct AddressIndex {
     }
   }
 
-  /// The group that has an address; of several whose spans have it, the one whose span begins last.
+  /// Returns the group that contains the address. If ranges of several groups do, the range that begins last wins.
   func group(of address: IPAddress) -> WireID? { group(ofAny: address...address) }
 
-  /// The same for any address of a span.
+  /// Returns a group that contains any address of the range, or nil if no group does.
   func group(ofAny span: ClosedRange<IPAddress>) -> WireID? {
     var (low, high) = (0, sorted.count)
     while low < high {

@@ -1,6 +1,6 @@
-// The only interpreter of a node's effects, for the daemon and the simulator. It does nothing itself. The caller asks
-// for the next effect, carries that out, says how it went, and asks again; the process may be stopped, late or killed
-// between any two of these.
+// Steps through the effects that a node returns, for both the daemon and the simulator, without doing any I/O. The
+// caller asks for the next effect, performs it, reports the result, and asks again. The process may be stopped, delayed
+// or killed between any two of these steps.
 //
 //     var runner = EffectRunner(node.handle(input, at: now, using: &generator))
 //     while let step = runner.next(at: clock.now) {
@@ -15,15 +15,15 @@ import Settings
 package struct EffectRunner: Sendable {
   package enum Step: Hashable, Sendable {
     case carryOut(Effect)
-    /// It is left out, since the lease that it needs is lost.
+    /// The caller must skip the effect, because the lease that it needs is lost.
     case leaveOut(Effect)
   }
 
   private var rest: ArraySlice<Effect>
-  /// When the lease ends under which the rest was decided; nil when there is none, or all of it has been given up.
+  /// The end of the lease under which the remaining effects were decided; nil if there is no lease or it was given up.
   private var limit: Instant?
-  /// How the lease was lost, if it was: the first loss counts. Once all effects are run it is the node's next input,
-  /// `Input.leaseLost`, before any other.
+  /// The first loss of the lease, if any. After the last effect, the caller must pass it to the node as
+  /// `Input.leaseLost`, before any other input.
   package private(set) var loss: LeaseLoss?
 
   package init(_ effects: [Effect] = []) { rest = effects[...] }
@@ -32,17 +32,16 @@ package struct EffectRunner: Sendable {
   /// The effect that comes next; nil when all are run.
   package var upcoming: Effect? { rest.first }
 
-  /// Says what becomes of the next effect; nil when all are run.
+  /// Returns the next effect and whether to perform or skip it; nil when no effects remain.
   ///
-  /// - Parameter now: The time by the node's clock. An agent that was held up sends nothing that was decided under a
-  ///   lease that has run out since: a backup may hold the addresses by now.
+  /// - Parameter now: The time on the node's clock. A delayed agent must send nothing that was decided under a lease
+  ///   that has since expired, because a backup may hold the VIPs by then.
   package mutating func next(at now: Instant) -> Step? {
     guard let effect = rest.popFirst() else { return nil }
     switch effect {
     case .limit(let until): limit = until
     case .send, .advertise: if let limit, now >= limit { noteLoss(.expired) }
-    // The guardian has not heard of the renewal in time. It has closed the gate, and told the peers that this agent is
-    // gone.
+    // The guardian missed the renewal, so it has already closed the gate and told the peers that this agent is dead.
     case .beat: if let limit, now >= limit + Timing.kernelTick { noteLoss(.expired) }
     default: break
     }

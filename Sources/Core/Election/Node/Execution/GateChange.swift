@@ -1,29 +1,29 @@
-// One change of the lease gate, step by step. The kernel counts what is left of a lease from when it comes to that, not
-// from when it was asked, and another transaction may hold it up; a lease would live for as much longer as it waited.
-// So a kernel that took its time is asked again, with that time reckoned in.
+// Drives one change of the gate's lease. The kernel starts the lease's timeout when it processes the request, and
+// another nf_tables transaction may delay that, which would extend the lease by the delay. So after a slow request, the
+// request is repeated with the timeout shortened by the measured delay.
 
 import Base
 import Settings
 
-/// What the kernel is asked for until the lease ends when it should.
+/// A state machine that repeats a request to the kernel until the kernel's lease expires at the intended time.
 package struct GateChange: Hashable, Sendable {
   package enum Step: Hashable, Sendable {
-    /// Ask the kernel for a lease that lives for so long from when it comes to it, and report how that went.
+    /// The caller must ask the kernel for a lease with this timeout, and then report the answer.
     case ask(for: Duration)
-    /// Close the gate: the lease may live for too long.
+    /// The caller must close the gate, because the kernel's lease may last too long.
     case close
-    /// Over; how the lease was lost, if it was.
+    /// The change is finished. The value says how the lease was lost, or is nil on success.
     case done(LeaseLoss?)
   }
 
-  /// Whether a lease that the kernel calls over was ended by another program, such as a firewall that has loaded a
-  /// saved copy of the gate. It may go on then.
+  /// Whether a lease that the kernel reports as expired was really removed by another program, such as a firewall that
+  /// restored a saved copy of the gate. In that case the lease may continue.
   ///
   /// - Parameters:
-  ///   - rest: What is left of it by the node's clock.
-  ///   - tick: What the kernel counts in.
-  ///   - isUndisturbed: Whether no other program has changed anything since it was last renewed.
-  ///   - isIntact: Whether the gate is still the one that was put up.
+  ///   - rest: The time left of the lease on the node's clock.
+  ///   - tick: The resolution of the kernel's timeouts.
+  ///   - isUndisturbed: Whether no other program has changed the ruleset since the last renewal.
+  ///   - isIntact: Whether the gate is still the one that the agent installed.
   package static func wasEndedByOthers(
     rest: Duration,
     tick: Duration,
@@ -31,14 +31,14 @@ package struct GateChange: Hashable, Sendable {
     isIntact: @autoclosure () -> Bool
   ) -> Bool {
     guard rest > .zero, !isUndisturbed else { return false }
-    // The kernel itself is early by less than two ticks.
+    // The kernel's own rounding ends a lease less than two ticks early, so anything earlier has another cause.
     return rest > tick * 2 || !isIntact()
   }
 
   private let until: Instant
   private var next: Next = .ask
   private var askedAt: Instant?
-  /// How long the kernel is reckoned to take.
+  /// The estimated delay until the kernel processes a request.
   private var reckoned: Duration = .zero
   private var attempts = 0
 
@@ -47,13 +47,13 @@ package struct GateChange: Hashable, Sendable {
     case done(LeaseLoss?)
   }
 
-  /// How often it is asked at most.
+  /// The maximum number of requests to the kernel for one change.
   private static let most = 3
 
   /// - Parameter until: The end of the lease, by the node's clock.
   package init(until: Instant) { self.until = until }
 
-  /// Whether the kernel is to be asked, for the first time or again.
+  /// Whether a request to the kernel is still due, either the first or a retry.
   package var isOpen: Bool { next == .ask }
 
   package mutating func next(at now: Instant) -> Step {
@@ -74,9 +74,9 @@ package struct GateChange: Hashable, Sendable {
     }
   }
 
-  /// The kernel has done what it was asked for. If that took too long for the lease to end when it should, it is asked
-  /// again; if each attempt is slower, the last is accepted, since the node is late then and will find that out. Where
-  /// no earlier lease vouches for this one, or the kernel took its time over it, the clock decides.
+  /// Records that the kernel has completed the request. A request that was so slow that the lease would end too late is
+  /// repeated. If every attempt is slower than the one before, the last is accepted, because the node is then late and
+  /// will notice that itself. If the lease's end has already passed on the node's clock, the gate is closed.
   package mutating func answered(at now: Instant) {
     let took = askedAt.map { now - $0 } ?? .zero
     if attempts < Self.most, took > reckoned + Timing.gateDelay {

@@ -1,11 +1,12 @@
-// Each change of the gate is one transaction of the kernel's, whatever the number of addresses, and costs as much as a
-// heartbeat. So what one turn opens for many groups is opened at once, and likewise what it closes and holds.
+// Each change of the gate is one nf_tables transaction, which costs about as much as a heartbeat regardless of the
+// number of addresses. So the effects of one turn that open, close or hold the addresses of many groups are merged.
 
 import Base
 
 extension [Effect] {
-  /// Joins the changes of the gate that follow each other, each at the place of the first: nothing is closed later than
-  /// before, and nothing is opened before the lease under which it was decided. They share the end of that lease.
+  /// Merges consecutive gate changes of the same kind into the first of them. So no address is closed later than
+  /// without merging, or opened before the lease under which that was decided. Merged changes share the end of that
+  /// lease.
   mutating func joinGateChanges() {
     join(where: \.isGateChange)
     join { if case .holdClients = $0 { true } else { false } }
@@ -26,7 +27,8 @@ extension [Effect] {
 }
 
 extension Effect {
-  /// Beginning or renewing a lease counts too: changes are not joined across it.
+  /// Whether the effect changes the gate. Beginning or renewing a lease counts, so that no changes are merged across
+  /// it.
   fileprivate var isGateChange: Bool {
     switch self {
     case .openGate, .drainGate, .closeGate, .beginLease, .renewLease, .retimeGate: true
@@ -34,9 +36,9 @@ extension Effect {
     }
   }
 
-  /// Does another change with this one, if both are of the same kind. Whether it did.
+  /// Merges `other` into this effect if both are of the same kind. Returns whether they were merged.
   fileprivate mutating func join(_ other: Effect) -> Bool {
-    // Given up while more are added, the addresses have one owner and are not copied.
+    // Overwriting `self` with a placeholder leaves the array uniquely referenced, so appending does not copy it.
     if case .openGate(let more, _) = other, case .openGate(var addresses, let until) = self {
       self = .left
       addresses += more

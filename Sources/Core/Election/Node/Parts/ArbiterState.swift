@@ -1,6 +1,6 @@
-// The arbiter makes a majority with one node only because all nodes ask the same one. So each node names its etcd
-// cluster in its heartbeats. While another node may be using a different one, etcd's vote stands in for no node's. A
-// node's last report holds beyond its silence, which is just when it matters.
+// The arbiter and one node are a safe majority only if all nodes use the same arbiter, so each node names its etcd
+// cluster in its heartbeats. While a peer may be using a different cluster, etcd's vote cannot replace a node's vote. A
+// peer's last report stays valid after the peer falls silent, which is exactly when the arbiter is needed.
 
 import Base
 import Etcd
@@ -9,19 +9,19 @@ import Heartbeats
 /// What a node knows of the etcd cluster that it asks.
 struct ArbiterStore: Hashable, Codable, Sendable {
   let identity: StoreIdentity
-  /// Whether none of the endpoints is known to belong to another one.
+  /// Whether no configured endpoint is known to belong to a different etcd cluster.
   let isUnanimous: Bool
-  /// When it took the place of another one; nil for the first.
+  /// When this etcd cluster replaced a different one; nil if it is the first that the agent has used.
   let changedAt: Instant?
 }
 
-/// What a node knows of the arbiter, whichever group it is about.
+/// The arbiter state that all groups of a node share.
 struct ArbiterState: Hashable, Codable, Sendable {
   var lease: ArbiterLease?
-  /// The votes that were asked for last.
+  /// The vote requests that were last sent to the arbiter.
   var claims: [LockRequest] = []
   private(set) var store: ArbiterStore?
-  /// What the journal was told last.
+  /// The dispute over the etcd cluster that was last logged.
   private var notedDispute: ArbiterDispute?
   /// How long an answer takes: the lesser of the last two, so that one slow answer changes nothing.
   private(set) var latency: Duration = .zero
@@ -29,7 +29,7 @@ struct ArbiterState: Hashable, Codable, Sendable {
 
   mutating func note(latency new: Duration) { (latency, lastLatency) = (min(lastLatency ?? new, new), new) }
 
-  /// Takes in which etcd cluster is asked from now on.
+  /// Records which etcd cluster is in use. A change of cluster discards the etcd lease.
   mutating func use(_ identity: StoreIdentity, isUnanimous: Bool, at now: Instant) {
     var changedAt: Instant? = store?.changedAt
     if let former = store, former.identity != identity { (changedAt, lease) = (now, nil) }
@@ -44,7 +44,7 @@ struct ArbiterState: Hashable, Codable, Sendable {
     return ArbiterDispute(node: members.names[session.node], theirs: session.report?.arbiter, own: store.identity)
   }
 
-  /// Tells the journal when a dispute begins or ends.
+  /// Logs when the nodes begin or cease to disagree on the etcd cluster, and returns `.changed` in that case.
   mutating func reviewDispute(isConfigured: Bool, _ sessions: [PeerSession], _ members: Members, _ outbox: inout Outbox)
     -> RuleResult
   {
@@ -58,10 +58,11 @@ struct ArbiterState: Hashable, Codable, Sendable {
   }
 
   private func isInAccord(_ session: PeerSession, with store: ArbiterStore) -> Bool {
-    // Release 0.1.0 names none, nor does a node that has not reached etcd yet.
+    // A peer names no etcd cluster if it runs release 0.1.0 or has not reached etcd yet.
     guard let theirs = session.report?.arbiter else { return store.isUnanimous }
     guard theirs == store.identity else { return false }
-    // Two nodes that do not hear each other could each have changed to the other's.
+    // A report from before this node changed its etcd cluster does not count: two nodes that do not hear each other
+    // could each have switched to the other's cluster.
     guard let changedAt = store.changedAt, let lastHeard = session.lastHeard else { return true }
     return lastHeard >= changedAt
   }

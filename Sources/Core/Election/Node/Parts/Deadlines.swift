@@ -1,16 +1,17 @@
-// The earliest of many moments, each of which may change at any time. They play a tournament: the winner of each match
-// is the earlier one, and a moment that changes has only the matches on its own way to the top played again.
+// A tournament tree that finds the earliest of many deadlines. Each inner node holds the earlier of its two children,
+// so changing a deadline updates only the path from its leaf to the root.
 
 import Base
 
-/// Moments by position, and the earliest of them.
+/// A fixed number of optional deadlines, addressed by index, with fast access to the earliest.
 struct Deadlines: Hashable, Codable, Sendable {
-  /// The match at `n` is between those at `2n` and `2n + 1`, and the last is at 1. The moments follow the matches.
+  /// The tree as an array: element `n` is the minimum of elements `2n` and `2n + 1`. The root is at 1, and the leaves
+  /// start at `count`.
   private var winners: [Instant]
   private let count: Int
   private static let never = Instant(nanoseconds: .max)
 
-  /// So many positions, none of which waits for anything.
+  /// Creates `count` slots with no deadline set.
   init(count: Int) {
     self.count = count
     winners = Array(repeating: Self.never, count: max(count * 2, 2))
@@ -19,7 +20,7 @@ struct Deadlines: Hashable, Codable, Sendable {
   /// Nil when no deadline is set.
   var earliest: Instant? { winners[1] == Self.never ? nil : winners[1] }
 
-  /// Sets the moment at a position; nil for none.
+  /// Sets the deadline at an index, or clears it if `moment` is nil.
   mutating func set(_ position: Int, to moment: Instant?) {
     var index = count + position
     winners[index] = moment ?? Self.never
@@ -31,7 +32,7 @@ struct Deadlines: Hashable, Codable, Sendable {
     }
   }
 
-  /// The positions whose moment has come, in order.
+  /// Returns the indices whose deadlines have been reached, in ascending order.
   func due(by now: Instant) -> [Int] {
     guard let earliest, earliest <= now else { return [] }
     var due: [Int] = []

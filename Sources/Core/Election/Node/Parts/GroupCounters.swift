@@ -1,5 +1,5 @@
-// What a node asks of all its groups in every turn, whether it concerns one of them or a thousand. The answers are kept
-// up to date with each group that changes, so that what happens to one costs the same however many others there are.
+// Caches the facts about all groups that a node needs in every turn. The cache is updated whenever a group changes, so
+// an event for one group costs the same however many other groups there are.
 
 import Base
 
@@ -10,19 +10,20 @@ struct GroupCounters: Hashable, Codable, Sendable {
     static let isCleaning = Traits(rawValue: 2)
     static let isListening = Traits(rawValue: 4)
     static let isMoving = Traits(rawValue: 8)
-    /// Held here, or promised to a successor.
+    /// This node holds the group, or is still cleaning it up, draining it or handing it over, so a shutdown must wait.
     static let isOwed = Traits(rawValue: 16)
-    /// Held under a quorum lease, and whether voters are asked for that.
+    /// The group is held under the quorum lease. With `needsGrants`, renewing that lease also requires the voters'
+    /// answers.
     static let needsQuorumLease = Traits(rawValue: 32)
     static let needsGrants = Traits(rawValue: 64)
-    /// There is news of whether its voters know that they are asked.
+    /// The group's record of whether all voters know that it needs their votes is due for an update.
     static let isUnsettled = Traits(rawValue: 128)
   }
 
   private var traits: [Traits]
   /// How many groups have each trait, by its bit.
   private var counts = [Int](repeating: 0, count: UInt8.bitWidth)
-  /// When each group wants to conclude something by itself.
+  /// The time of each group's next timer.
   private(set) var deadlines: Deadlines
   private(set) var tally: Tally
   /// This node's position.
@@ -38,7 +39,7 @@ struct GroupCounters: Hashable, Codable, Sendable {
 
   func contains(_ trait: Traits) -> Bool { counts[trait.rawValue.trailingZeroBitCount] > 0 }
 
-  /// Takes in how a group stands now. It is not changed, and is `inout` so as not to be copied.
+  /// Updates the counters from a group's current state. `group` is not modified, and is `inout` only to avoid a copy.
   mutating func update(_ index: Int, _ group: inout Group) {
     deadlines.set(index, to: group.alarms.next?.at)
     tally[index] = group.entry(on: here)
@@ -67,7 +68,7 @@ extension Group {
     return traits
   }
 
-  /// What is counted of the group's votes on the node at that position.
+  /// Returns the group's entry for the vote tally. `here` is this node's index.
   func entry(on here: Int) -> Tally.Entry {
     guard settings.safety == .quorum else { return Tally.Entry() }
     let support: Support? = needsLease && needsMajority ? support(of: here) : nil

@@ -1,9 +1,9 @@
-// The state and `before-` hooks of all groups on this node. Groups often share a service, so the hook of one may restart
-// what another probes.
+// Tracks the state hooks and `before-` hooks of all groups on this node together. Groups often share a service, so one
+// group's hook may restart the service that another group probes.
 
 import Base
 
-/// Follows the hooks.
+/// Tracks how many hooks are running, and when one last succeeded.
 struct HookActivity: Hashable, Codable, Sendable {
   private(set) var window = HookWindow()
   private var successes: [WireID: Instant] = [:]

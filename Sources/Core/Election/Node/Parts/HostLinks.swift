@@ -1,28 +1,27 @@
-// What the host's network allows this node: whether its own addresses answer, which interfaces have a carrier, and
-// which VIPs it cannot have. Some interfaces lose their carrier for a moment, as when a switch port learns or a cable
-// is moved; `carrier-delay` lets that pass without a failover.
+// Tracks the host's network: whether the node's own addresses are usable, which interfaces have a carrier, and which
+// VIPs the host cannot serve. An interface may lose its carrier briefly, as when a switch port is learning or a cable
+// is moved. `carrier-delay` lets that pass without a failover.
 
 import Base
 
-/// Whether this node can hear at all.
+/// Tracks whether this host has a usable node address on which to receive heartbeats.
 struct LocalAddressState: Hashable, Codable, Sendable {
-  /// Since when; nil while none of its own addresses answers.
+  /// Since when one of the node's own addresses has been usable; nil while none is.
   private(set) var since: Instant?
-  /// The interfaces that have its own addresses, or had them last: a host may take them from one that has lost its
-  /// carrier.
+  /// The interfaces that have the node's own addresses, or had them last, since a host may remove the addresses from an
+  /// interface that has lost its carrier.
   private(set) var interfaces: Set<String> = []
-  /// Whether the node lost its own addresses while other nodes were alive, and when that begins to count.
+  /// Whether the node lost its own addresses while peers were alive. The loss takes effect at `lossCountsAt`.
   private(set) var isCutOff = false
   private(set) var lossCountsAt: Instant?
 
   init(at now: Instant) { since = now }
 
   /// - Parameters:
-  ///   - isThere: Whether one of them answers. An IPv6 address that is there does not until the host has asked whether
-  ///     it is unique.
-  ///   - interfaces: Which have one, answering or not.
-  ///   - grace: How long the addresses may be away while the host's network is set up anew; nil when no other node is
-  ///     alive.
+  ///   - isThere: Whether one of the node's own addresses is usable. An IPv6 address is not usable until duplicate
+  ///     address detection has finished.
+  ///   - interfaces: The interfaces that have such an address, usable or not.
+  ///   - grace: How long the addresses may be missing while the network is reconfigured; nil if no peer is alive.
   mutating func set(_ isThere: Bool, through interfaces: Set<String>, at now: Instant, grace: Duration?) {
     if isThere {
       (isCutOff, lossCountsAt) = (false, nil)
@@ -33,7 +32,7 @@ struct LocalAddressState: Hashable, Codable, Sendable {
     if !interfaces.isEmpty { self.interfaces = interfaces }
   }
 
-  /// Marks the node as cut off once its addresses have been away for the whole grace.
+  /// Marks the node as cut off once its own addresses have been missing for the whole grace period.
   mutating func expireGrace(at now: Instant) -> RuleResult {
     guard let end = lossCountsAt, end <= now else { return .settled }
     (isCutOff, lossCountsAt) = (true, nil)
@@ -52,14 +51,14 @@ struct HostLinks: Hashable, Codable, Sendable {
   var silentFamilies: Set<IPAddress.Family> = []
   var bgpSessionCount = BGPSessionCount()
   private(set) var reach: LocalAddressState
-  /// Interfaces that have just lost their carrier, and until when that does not count.
+  /// The interfaces that have just lost their carrier, each with the time until which the loss is ignored.
   private var fading: [String: Instant] = [:]
 
   init(at now: Instant) { reach = LocalAddressState(at: now) }
 
   var fadingInterfaces: Set<String> { Set(fading.keys) }
 
-  /// When a loss begins to count.
+  /// The earliest time at which a loss of a carrier or of the node's own addresses takes effect.
   var nextDeadline: Instant? {
     guard let end = fading.values.min() else { return reach.lossCountsAt }
     return min(end, reach.lossCountsAt ?? end)
@@ -67,11 +66,11 @@ struct HostLinks: Hashable, Codable, Sendable {
 
   func hasCarrier(_ interface: String) -> Bool { fading[interface] == nil && !faults.downLinks.contains(interface) }
 
-  /// Takes a change of a carrier. Whether it counts at once.
+  /// Records a carrier change. Returns whether the change takes effect at once.
   ///
   /// - Parameters:
-  ///   - delay: How long a loss does not count.
-  ///   - leaseEnds: When the lease ends; now if none runs.
+  ///   - delay: How long a loss of the carrier is ignored.
+  ///   - leaseEnds: The end of the lease, or the current time if no lease is running.
   mutating func setCarrier(of interface: String, isUp: Bool, delay: Duration, leaseEnds: Instant, at now: Instant)
     -> Bool
   {
@@ -82,7 +81,7 @@ struct HostLinks: Hashable, Codable, Sendable {
     return true
   }
 
-  /// Records whether this node's own addresses answer, as `LocalAddressState.set` does.
+  /// Records whether this node's own addresses are usable. See `LocalAddressState.set` for the parameters.
   mutating func setReach(
     _ isThere: Bool,
     through interfaces: Set<String>,
@@ -96,7 +95,7 @@ struct HostLinks: Hashable, Codable, Sendable {
 
   mutating func expireAddressGrace(at now: Instant) -> RuleResult { reach.expireGrace(at: now) }
 
-  /// Has the loss of one carrier count whose time has come; nil when there is none.
+  /// Marks one interface whose carrier delay has expired as down, and returns its name; nil if there is none.
   mutating func takeLostLink(at now: Instant) -> String? {
     guard !fading.isEmpty, let interface = fading.filter({ $0.value <= now }).keys.min() else { return nil }
     fading[interface] = nil
@@ -104,7 +103,8 @@ struct HostLinks: Hashable, Codable, Sendable {
     return interface
   }
 
-  /// The peers do not hear a node that has lost its last link to them: they take its groups when its lease has run out.
+  /// Returns until when a carrier loss is ignored. On the last link to the peers that is at most the end of the lease,
+  /// because the peers cannot hear this node and then take its groups.
   private func grace(of interface: String, until end: Instant, leaseEnds: Instant) -> Instant {
     guard reach.since == nil, reach.interfaces.contains(interface) else { return end }
     return min(end, leaseEnds)

@@ -1,7 +1,7 @@
-// The intervals that nodes live by are not one: files differ while an operator edits them, and a reload takes a while
-// to be heard of. All of them are announced intervals, which a timeout makes longer than the time between two
-// heartbeats. A node that waits for a peer's lease to expire assumes the longest interval that the peer may have
-// announced.
+// Nodes can have different heartbeat intervals, because files differ while an operator edits them, and peers learn of a
+// reload only later. The values here are announced intervals, which a longer timeout makes longer than the actual time
+// between heartbeats. A node that waits for a peer's lease to expire assumes the longest interval that the peer may
+// have announced.
 
 import Base
 import Settings
@@ -10,22 +10,21 @@ import Settings
 struct Intervals: Hashable, Codable, Sendable {
   var own: OwnInterval
   var adaptive = AdaptiveTimeout()
-  /// What an earlier incarnation knew, while it matters.
+  /// The longer interval that the agent's previous run saved, if there was one.
   private(set) var former: Former?
-  /// The interval that is kept for the next incarnation.
+  /// The interval that is saved in the state file for the agent's next run.
   var kept: Duration?
 
-  /// What an earlier incarnation knew of the others' intervals.
+  /// The peers' longest heartbeat interval as saved by the agent's previous run, and how long it must be allowed for.
   struct Former: Hashable, Codable, Sendable {
-    /// The longest.
     let interval: Duration
-    /// Until when a master that lived by it and died unheard may answer.
+    /// Until when a master that used this interval, and died before this agent heard it, may still answer for its VIPs.
     let until: Instant
   }
 
   init(_ interval: Duration, kept: Duration?) { (own, self.kept) = (OwnInterval(interval), kept) }
 
-  /// Reckons with a longer interval that an earlier incarnation knew of.
+  /// Resets the intervals at startup, and allows for a longer interval if the agent's previous run saved one.
   mutating func start(_ interval: Duration, at now: Instant) {
     own = OwnInterval(interval)
     adaptive.excuseStalls(after: now)

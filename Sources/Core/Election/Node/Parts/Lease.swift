@@ -1,10 +1,9 @@
-// A virtual address is a lease, not a setting: this node may answer for what it holds only while it keeps saying so,
-// and the kernel enforces it (Docs/Design/Fencing.md).
+// A VIP is held under a lease: this node may answer for it only while it keeps sending heartbeats, and the kernel
+// enforces that (Docs/Design/Fencing.md).
 //
-// The node lease is one for all groups. It begins when the node takes its first group and is renewed with each
-// heartbeat, as soon as that has been sent. Its end is counted from the moment at which the node decided, never from
-// the one at which the kernel got to hear of it: whatever comes in between only makes it shorter. Groups that need a
-// majority are under a quorum lease as well (Node+Majority.swift).
+// All groups share one node lease. It begins when the node takes its first group, and is renewed after each heartbeat
+// has been sent. Its end is counted from the node's decision and not from when the kernel processes it, so a delay in
+// between only shortens the lease. Groups that need a majority are under a quorum lease as well (Node+Majority.swift).
 
 import Base
 import Settings
@@ -12,23 +11,23 @@ import Settings
 /// This node's right to answer for the addresses that it holds.
 package struct Lease: Hashable, Codable, Sendable {
   private var deadlines = PerLease<Instant?>(nil)
-  /// Whether the kernel knows of it, because something is held or about to be.
+  /// Whether the lease is installed in the kernel, because the node holds a group or is about to.
   package private(set) var isRunning = false
-  /// Since when the addresses have had their lifetimes.
+  /// When the last round of refreshing the VIPs' lifetimes began.
   private var refreshedAt: Instant?
-  /// How many of them have got a new one since then; nil when all have.
+  /// How many VIPs the current round has refreshed; nil when the round is complete.
   private var refreshed: Int?
 
-  /// Until when the node may answer, by its own clock; nil before it first spoke. Goes on while nothing is held: a node
-  /// that reaches it was late, whatever it holds.
+  /// The end of the node lease on the node's clock; nil before the first heartbeat. It advances even while no group is
+  /// held, so reaching it always means that the agent was late.
   package var ends: Instant? { deadlines.node }
   /// Until when a majority lets the node answer for the groups that need one; nil while it has none of those.
   package var quorumEnds: Instant? { deadlines.quorum }
-  /// When it ends while something is held; nil otherwise.
+  /// The end of the node lease while it is running; nil otherwise.
   var runningEnd: Instant? { isRunning ? ends : nil }
 
-  /// Starts anew, with nothing held yet. The peers count from the last heartbeat that all of them were sent, so it ends
-  /// no later than if it had begun with that.
+  /// Starts the node lease. The peers count from the last heartbeat that was sent to all of them, so the lease keeps
+  /// the end that this heartbeat set.
   mutating func begin(at now: Instant, _ timing: Timing) {
     isRunning = true
     refreshedAt = now
@@ -37,7 +36,7 @@ package struct Lease: Hashable, Codable, Sendable {
 
   mutating func renew(_ kind: LeaseKind, until end: Instant) { deadlines[kind] = end }
 
-  /// Nothing is held under a lease any more.
+  /// Ends the node lease or the quorum lease, once no group needs it.
   mutating func end(_ kind: LeaseKind) {
     switch kind {
     case .node: (isRunning, refreshedAt, refreshed) = (false, nil, nil)
@@ -45,17 +44,17 @@ package struct Lease: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether addresses' lifetimes are to be made longer now.
+  /// Whether the VIPs' kernel lifetimes are due to be refreshed.
   func isRefreshDue(at now: Instant, every interval: Duration) -> Bool {
     guard isRunning, let last = refreshedAt else { return false }
     return refreshed != nil || now - last >= interval
   }
 
-  /// The addresses whose turn it is, by their positions among all that are held. A few with each heartbeat, since
-  /// thousands at once would hold up what else the kernel is asked for.
+  /// Returns the indices of the held VIPs whose lifetimes to refresh next. Only a few are refreshed per heartbeat,
+  /// since thousands at once would delay other requests to the kernel.
   mutating func takeRefresh(of count: Int, atOnce most: Int, at now: Instant) -> Range<Int> {
     if refreshed == nil { refreshedAt = now }
-    // Some may have been let go since the last time.
+    // Some VIPs may have been released since the previous batch, so the index is clamped.
     let start = min(refreshed ?? 0, count)
     let end = min(start + most, count)
     refreshed = end < count ? end : nil

@@ -1,5 +1,6 @@
-// Whether this agent itself is in time. To a late agent all peers seem silent, so it enters hold-down, reads what was
-// sent meanwhile, and concludes nothing from a silence that may be its own. Docs/Design/Detection.md#a-late-agent
+// Tracks whether this agent runs on time. To a late agent all peers seem silent, so it enters hold-down, reads the
+// queued heartbeats, and declares no peer dead for a silence that its own stall may explain. See
+// Docs/Design/Detection.md#a-late-agent
 
 import Base
 import Heartbeats
@@ -8,27 +9,27 @@ import Settings
 package struct LocalHealth: Hashable, Codable, Sendable {
   /// The end of the hold-down after the agent was late.
   package internal(set) var holdDownUntil: Instant?
-  /// Until when an agent that was late, if only a little, still reads what was sent meanwhile.
+  /// Until when an agent that was even slightly late reads its queued heartbeats before it acts.
   var catchUpUntil: Instant?
   /// How often the agent was late by more than an interval.
   package internal(set) var timesLate = 0
-  /// The leases that were lost because the agent, or its kernel, was late.
+  /// The recent losses of the lease that were caused by a late agent or kernel.
   var leaseLosses = Damping()
-  /// When something was last handled.
+  /// When the node last handled an input.
   var lastTurn: Instant?
-  /// The latest time in which this agent did not run.
+  /// The most recent period in which this agent was stalled.
   var lastAbsence: Absence?
-  /// This agent was late, and its timer has not fired since.
+  /// Whether the agent has been found late, and its timer has not fired since.
   var isNoted = false
   /// A pause of this host whose length is not known yet.
   var standstill: Standstill?
-  /// The time of the present or last drill.
+  /// The period of the current or most recent `baton drill`.
   private var drill: ClosedRange<Instant>?
-  /// How many absences in a row have interrupted a hold-down.
+  /// How many stalls in a row have interrupted a hold-down.
   private var restarts = 0
 
-  /// So often an absence restarts the hold-down and failure detection. After that they only pause, or an agent that is
-  /// late again and again would never take over.
+  /// How many stalls in a row may restart the hold-down and failure detection. Further stalls only pause them, or an
+  /// agent that is late again and again would never take over.
   private static let mostRestarts: Int = 2
 
   func isDrilled(at time: Instant) -> Bool { drill?.contains(time) ?? false }
@@ -40,7 +41,7 @@ package struct LocalHealth: Hashable, Codable, Sendable {
 
   /// Begins or prolongs the hold-down.
   ///
-  /// - Returns: Since when the agent was away, if the time that it had listened until then still counts.
+  /// - Returns: The time at which the stall began if the hold-down was only paused, or nil if it started over.
   mutating func holdDown(for span: Duration, at now: Instant) -> Instant? {
     let left: Duration? = lastTurn.flatMap { last in holdDownUntil.map { $0 - last } }
     restarts = left == nil ? 0 : restarts + (isNoted ? 0 : 1)

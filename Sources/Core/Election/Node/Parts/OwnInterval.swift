@@ -1,26 +1,28 @@
-// Peers derive a node's lease from the interval that they have heard it announce. So a lease grows only after they have
-// heard of the longer interval, and the announced one shrinks only after the longer lease has run out.
+// Peers derive a node's lease from the interval that the node announces. So the lease grows only after the peers have
+// heard the longer interval, and the announced interval shrinks only after the longer lease has expired.
 
 import Base
 
-/// The interval that a node announces, and the one from which its lease follows, which is never longer.
+/// The heartbeat interval that a node announces, and the interval from which it computes its lease, which is never
+/// longer.
 struct OwnInterval: Hashable, Codable, Sendable {
   private(set) var announced: Duration
   private(set) var leased: Duration
   /// Heartbeats with this time or a later one announce at least `announced`.
   private var raisedAt = Instant(nanoseconds: 0)
-  /// When the last longer lease has run out.
+  /// The earliest time at which the announced interval may shrink, because the last longer lease has expired by then.
   private var lowersAt = Instant(nanoseconds: 0)
 
   init(_ interval: Duration) { (announced, leased) = (interval, interval) }
 
-  /// So many heartbeats are not all lost unless there is a partition.
+  /// How long peers are given to learn of a new interval. Only a partition loses all heartbeats for this long.
   private var changeTime: Duration { max(announced * 2, leased * 8) }
 
-  /// Takes the next step towards an interval.
+  /// Moves the announced and the leased interval towards `target`, as far as is safe at this time.
   ///
   /// - Parameters:
-  ///   - configured: The lease grows up to this one even if a peer does not answer, as the operator has asked for it.
+  ///   - configured: The lease grows up to this interval even if a peer does not answer, as the operator has asked for
+  ///     it.
   ///   - acknowledged: The time of the newest heartbeat that all peers have echoed.
   ///   - now: No earlier than the time of any heartbeat so far.
   mutating func follow(_ target: Duration, configured: Duration, acknowledged: Instant?, at now: Instant) {

@@ -1,38 +1,41 @@
 // A node's quorum state.
 //
-// Majorities of two sets that differ by one node have a node in common; of others they may have none. A reload that
-// would change more is refused, but an agent that starts finds whatever file is there. So it makes no promise by a file
-// that has other nodes than the last one on which all agreed, until they agree again: then it can be master by the
-// others' votes alone. Nodes that the file leaves out are not asked: before restarting only a majority of the hosts,
-// the operator must stop the rest.
+// The majorities of two voter sets are certain to overlap only if the sets differ by at most one node. A reload that
+// changes more is refused, but a starting agent must use whatever file it finds. If that file differs by more from the
+// last agreed voters, the node casts no vote until the nodes agree again, and can be master only by the others' votes.
+// Nodes that the file leaves out are not asked, so the operator must stop them before restarting only a majority of the
+// hosts.
 
 import Base
 import Heartbeats
 
-/// A node's part in the quorum, whichever group it is about.
+/// The quorum state that all groups of a node share.
 struct QuorumState: Hashable, Codable, Sendable {
-  /// Until when this node makes no promise, since it has just begun.
+  /// Until when this node casts no vote, because its agent has just started.
   var muteUntil = Instant(nanoseconds: 0)
-  /// When the last regular heartbeat was sent, and when it is asked for again while no majority has answered it.
+  /// When the last regular heartbeat was sent. `askAt` is when to ask the voters again if no majority has answered it.
   var sentAt = Instant(nanoseconds: 0)
   var askAt: Instant?
   var arbiter = ArbiterState()
-  /// The nodes on which all have last agreed; nil before they ever have. And whether those are the nodes of this file.
+  /// The voters that all nodes last agreed on; nil if they never have. `isAgreed` says whether the configured nodes
+  /// match.
   private var voters: Set<String>?
   private var isAgreed: Bool = false
 
   init(voters: Set<String>?) { self.voters = voters }
 
-  /// Whether the nodes are so different from those before that this one makes no promise.
+  /// Whether the configured nodes differ from the last agreed voters by more than one node, so that this node must not
+  /// vote.
   func hasOtherVoters(_ members: Members) -> Bool {
     guard !isAgreed, let voters else { return false }
     return voters.symmetricDifference(members.names).count > 1
   }
 
-  /// Begins to ask whether the others have the same nodes, after a start or a reload.
+  /// Checks, after a start or a reload, whether the configured nodes are still the agreed voters.
   mutating func reviewVoters(_ members: Members) { isAgreed = voters == Set(members.names) }
 
-  /// Adopts the file's nodes once all that were there before, and still are, run the same configuration.
+  /// Adopts the configured nodes as the voters once all remaining previous voters run the same configuration as this
+  /// node.
   mutating func agree(_ sessions: [PeerSession], _ settingsIndex: SettingsIndex) -> RuleResult {
     guard !isAgreed else { return .settled }
     isAgreed = sessions.allSatisfy { [voters] session in

@@ -5,7 +5,7 @@ import Settings
 
 package struct SettingsIndex: Hashable, Codable, Sendable {
   package let members: Members
-  /// The positions of the groups.
+  /// Maps each group's id to its index in the settings.
   package let groups: [WireID: Int]
   let clusterID: UInt64
   package let fingerprint: UInt64
@@ -13,11 +13,11 @@ package struct SettingsIndex: Hashable, Codable, Sendable {
   let addressCount: Int
   /// Whether any group needs a majority.
   let hasQuorum: Bool
-  /// How long a group may have to wait for others to move first.
+  /// How long the rate limit on moves may make a group wait for other groups.
   let pacing: Duration
-  /// Whether this node takes part in no group, and has a vote at most.
+  /// Whether this node is a candidate in no group and at most votes, as a witness does.
   let servesNothing: Bool
-  /// How long stalls can make the timeout.
+  /// The upper limit to which stalls can raise the adaptive timeout.
   let longestTimeout: Duration
   let longestRideThrough: Duration
 

@@ -2,9 +2,10 @@
 
 import Base
 
-/// A pause that is being measured. The heartbeats that queued up show a little more of it each.
+/// A pause of this host that is being measured. Each heartbeat that queued up during the pause reveals more of its
+/// length.
 struct Standstill: Hashable, Codable, Sendable {
-  /// The incarnation whose clock shows it, and how far ours was ahead of that before.
+  /// The boot id of the peer whose clock shows the pause. `lead` is how far the local clock was ahead of it before.
   let bootID: UInt64
   let lead: Duration
   let peer: String

@@ -1,30 +1,30 @@
-// The votes of all groups, counted. Each answer of a voter renews the quorum lease, and each heartbeat says whether a
-// vote is withheld. Nearly always all groups have the same voters on their side, so both cost the same for a thousand
-// groups as for one.
+// Counts the votes of all groups by distinct vote state. The tally is read for every voter's answer, to renew the
+// quorum lease, and for every heartbeat, to flag withheld votes. Nearly always all groups have the same supporters, so
+// both cost the same for a thousand groups as for one.
 
 struct Tally: Hashable, Codable, Sendable {
   /// The state of one group's votes.
   struct Entry: Hashable, Codable, Sendable {
-    /// Nil unless the group is held here by a majority.
+    /// The voters that back this node as the group's master; nil unless it holds the group and needs a majority.
     var support: Support?
-    /// The nodes that may count on this node's vote, and do not have it.
+    /// The peers that may be counting on this node's vote for the group, but do not have it.
     var withheld = NodeSet()
   }
 
   private var entries: [Entry]
   private var counts: [Entry: Int]
 
-  /// So many groups, none of which has to do with votes.
+  /// Creates a tally of `count` groups without any votes.
   init(count: Int) {
     entries = Array(repeating: Entry(), count: count)
     counts = count > 0 ? [Entry(): count] : [:]
   }
 
-  /// The supports of what is held here, in no order.
+  /// The distinct sets of voters that back the groups held by this node, in no order.
   var supports: [Support] { counts.keys.compactMap(\.support) }
 
-  /// Whether this voter does not grant a node all that it is master of, or may be: then nothing that it says counts as
-  /// an answer.
+  /// Whether this node denies its vote for any group that the peer is or may be master of. The peer then counts none of
+  /// this node's heartbeats as a vote.
   func withholds(from node: Int) -> Bool { counts.keys.contains { $0.withheld.contains(node) } }
 
   subscript(index: Int) -> Entry {
