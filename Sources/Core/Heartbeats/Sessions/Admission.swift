@@ -1,8 +1,8 @@
-// How an incarnation of a peer proves that it lives: by answering a nonce that has just been drawn for it.
+// Admission: a new incarnation of a peer proves that it is live by answering a fresh nonce.
 //
-// An attacker can replay heartbeats of earlier incarnations as often as there is room on the wire. That costs one
-// challenge in each span of a few milliseconds, for all of them together: the host that it goes to has one agent, which
-// answers for itself. Its answer also proves that earlier candidates in its name were replays.
+// An attacker can replay heartbeats of earlier incarnations at line rate. All replays together cause only one challenge
+// every few milliseconds, which is enough because the peer's host has only one agent to answer it. That agent's answer
+// also proves that earlier candidates under the peer's name were replays.
 
 import Base
 
@@ -11,7 +11,7 @@ struct Admission: Hashable, Codable, Sendable {
   /// When an authentic heartbeat of an unadmitted incarnation was heard first and last.
   private(set) var firstAttempt: Instant?
   private(set) var lastAttempt: Instant?
-  /// Whose that was, and whose the last one was before the nonce was drawn.
+  /// The boot id in the latest unadmitted heartbeat. `earlierCandidate` is its value when the nonce was generated.
   private var candidate: UInt64?
   private(set) var earlierCandidate: UInt64?
   private var nonce: UInt64 = 0
@@ -19,7 +19,7 @@ struct Admission: Hashable, Codable, Sendable {
   /// When an unadmitted incarnation was challenged last.
   private var askedAt: Instant?
 
-  /// How long an answer to a nonce counts: it is asked for a second, and may be on its way for another.
+  /// How long a nonce can be answered: it is sent for one second, and the answer may travel for another.
   static let answerLifetime: Duration = .seconds(2)
 
   mutating func noteAttempt(of bootID: UInt64, at now: Instant) {
@@ -28,7 +28,7 @@ struct Admission: Hashable, Codable, Sendable {
     candidate = bootID
   }
 
-  /// One nonce stands for a second, so that answers that cross a slow network still find it.
+  /// Returns the nonce to send. A nonce is reused for one second, so that answers over a slow network still match.
   mutating func challenge(at now: Instant, using generator: inout some RandomNumberGenerator) -> UInt64 {
     if let drawnAt, now - drawnAt < .seconds(1) { return nonce }
     nonce = generator.nonce()
@@ -47,6 +47,6 @@ struct Admission: Hashable, Codable, Sendable {
     return heartbeat.response == nonce
   }
 
-  /// The nonce has been answered, and counts no longer.
+  /// Invalidates the nonce after it has been answered.
   mutating func close() { drawnAt = nil }
 }

@@ -1,23 +1,23 @@
-// Compares a peer's clock with ours. A delay can only make a heartbeat look older than it is. So a heartbeat that looks
-// too old was held back, and a heartbeat that looks younger than any can be shows that our own clock has stood still,
-// as that of a virtual machine does while it is paused or moved.
+// Compares a peer's clock with the local one. Network delay can only make a heartbeat look older. So a heartbeat that
+// looks too old was delayed, and one that looks impossibly young shows that the local clock has stood still, as in a
+// virtual machine that is paused or migrated.
 
 import Base
 import Settings
 
-/// How far our clock is ahead of a peer's. When a heartbeat arrives it seems to be ahead by the time on the way
-/// besides.
+/// Bounds on how far the local clock is ahead of a peer's. The offset that a heartbeat shows includes its transit time.
 struct ClockLead: Hashable, Codable, Sendable {
-  /// The lead is not greater than this: the least that a heartbeat has shown. How much more another one shows is that
-  /// one's age. It may grow by what two clocks' rates may differ, 1 %.
+  /// The upper bound of the clock offset, which is the smallest offset that a heartbeat has shown. Any excess in
+  /// another heartbeat is that heartbeat's age. The bound may grow by 1 % of the elapsed time, to allow for clock
+  /// drift.
   let least: Duration
-  /// Nor is it less than this, as the last round trip has shown; nil before one was measured.
+  /// The lower bound of the clock offset, derived from the last round trip; nil before one was measured.
   private(set) var certain: Duration?
   private let notedAt: Instant
-  /// Both clocks for as long as neither has stood still.
+  /// The comparison of both clocks' rates since the last pause.
   private(set) var rates: ClockRates?
 
-  /// - Parameter isAnswer: Whether the heartbeat's echo is of this incarnation of ours.
+  /// - Parameter isAnswer: Whether the heartbeat echoes a timestamp from this agent's current run.
   init(after former: ClockLead?, _ heartbeat: Heartbeat, isAnswer: Bool, at now: Instant) {
     let lead = now - Instant(nanoseconds: heartbeat.sentAt)
     let drift = former.map { (now - $0.notedAt) / 100 } ?? .zero
@@ -30,30 +30,30 @@ struct ClockLead: Hashable, Codable, Sendable {
     if let roundTrip { rates = ClockRates(after: rates, lead: lead - roundTrip / 2, at: now) }
   }
 
-  /// Whether a heartbeat is certain not to be older than this.
+  /// Whether a heartbeat is certain to be no older than `oldest`.
   func isRecent(_ heartbeat: Heartbeat, within oldest: Duration, at now: Instant) -> Bool {
-    // After a long silence the clocks say too little of a heartbeat's age: the peer has to answer for itself.
+    // After a long silence, clock drift makes the age too uncertain, so the peer has to answer a challenge instead.
     (now - notedAt) / 100 <= oldest / 4 && !isOlder(heartbeat, than: oldest, at: now)
   }
 
-  /// Whether a heartbeat is certain to be older than this, or written by a clock that has fallen behind by as much.
+  /// Whether a heartbeat is certain to be older than `oldest`, or the peer's clock has fallen behind by that much.
   func isOlder(_ heartbeat: Heartbeat, than oldest: Duration, at now: Instant) -> Bool {
     now - Instant(nanoseconds: heartbeat.sentAt) - least > oldest + (now - notedAt) / 100
   }
 
-  /// How long our clock has stood still since the last heartbeat, at least, as the next one shows; zero or less when
-  /// that is not certain.
+  /// Returns a lower bound on how long the local clock stood still between the previous heartbeat and this one; zero or
+  /// less if no pause is certain.
   func standstill(shownBy heartbeat: Heartbeat, at now: Instant) -> Duration {
     guard let certain else { return .zero }
     return certain - (now - notedAt) / 100 - (now - Instant(nanoseconds: heartbeat.sentAt))
   }
 
-  /// Called when our clock has stood still, which invalidates earlier measurements.
+  /// Discards the measurements that a pause of the local clock has invalidated.
   mutating func forgetCertainty() { (certain, rates) = (nil, nil) }
 }
 
-/// How differently two clocks run, by how far ours was ahead at two moments. It is for people: leases reckon with the
-/// worst.
+/// Measures the drift between the local clock and a peer's from two readings of their offset. The result is only
+/// displayed; leases assume the worst drift.
 struct ClockRates: Hashable, Codable, Sendable {
   private struct Reading: Hashable, Codable {
     let lead: Duration
@@ -69,7 +69,7 @@ struct ClockRates: Hashable, Codable, Sendable {
     first = former?.first ?? last
   }
 
-  /// By which share the peer's clock runs faster than ours; nil while they were compared for too short a time to tell.
+  /// The fraction by which the peer's clock runs faster than the local one; nil before 30 s of measurements.
   var drift: Double? {
     let span = last.at - first.at
     return span < .seconds(30) ? nil : (first.lead - last.lead) / span
@@ -77,13 +77,14 @@ struct ClockRates: Hashable, Codable, Sendable {
 }
 
 extension Heartbeat {
-  /// The time that a heartbeat of ours and this answer to it were on their way, by our clock; nil when there is no
-  /// answer, or one that makes no sense, such as from before our clock stood still.
+  /// Returns the round-trip time computed from this heartbeat's echo. Nil if there is no echo or the result is
+  /// implausible, as after a pause of the local clock.
   func roundTrip(at now: Instant) -> Duration? {
     guard echo != 0 else { return nil }
     let age = Duration.microseconds(Int64(echoAge))
     let measured = now - Instant(nanoseconds: echo) - age
-    // Where the peer's clock is the faster one, its part may come out longer than the whole.
+    // If the peer's clock runs faster, its reported holding time can exceed the elapsed time, so a slightly negative
+    // result is valid.
     guard measured >= .zero - age.scaled(by: Timing.drift), measured < .seconds(60) else { return nil }
     return max(measured, .zero)
   }

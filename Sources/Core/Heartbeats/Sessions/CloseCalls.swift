@@ -2,23 +2,25 @@
 
 import Base
 
-/// A silence that ended before it counted as death.
+/// A peer's silence that ended before the peer was declared dead.
 package struct CloseCall: Hashable, Codable, Sendable {
   package let silence: Duration
-  /// When the peer would have been given up.
+  /// The length of silence after which the peer would have been declared dead.
   package let detectionTime: Duration
 
   /// The silence as a share of the detection time: 1 would have been a false alarm.
   package var share: Double { silence / detectionTime }
-  /// Whether it is worth an event: one lost heartbeat is not, for the first question is answered at once then.
+  /// Whether the silence came close enough to a false alarm to be logged. One lost heartbeat does not, because the peer
+  /// then answers the first challenge at once.
   package var isNear: Bool { share >= 0.95 }
 }
 
-/// The suspicions of a peer that were wrong, because it answered.
+/// Statistics on the times that a peer was suspected of being dead and then answered.
 package struct CloseCalls: Hashable, Codable, Sendable {
   package private(set) var count: UInt64 = 0
   package private(set) var latest = CloseCall(silence: .zero, detectionTime: .zero)
-  /// The worst of the present window, and of the one before.
+  /// The longest silence of the current window, as a share of the detection time. `former` is that of the previous
+  /// window.
   private var worst = 0.0
   private var former = 0.0
   private var windowBegan: Instant?
@@ -26,7 +28,7 @@ package struct CloseCalls: Hashable, Codable, Sendable {
   /// Reports give the worst value of the last one to two windows.
   package static let window: Duration = .seconds(300)
 
-  /// Takes note of an answer after a suspicion.
+  /// Records that a suspect peer has answered.
   mutating func note(_ call: CloseCall, at now: Instant) {
     (count, latest) = (count + 1, call)
     let share = call.share
@@ -37,7 +39,8 @@ package struct CloseCalls: Hashable, Codable, Sendable {
     }
   }
 
-  /// The longest silence of late that ended with an answer, as a share of the detection time; 0 when there was none.
+  /// Returns the longest recent silence that ended with an answer, as a share of the detection time; 0 if there was
+  /// none.
   package func longest(at now: Instant) -> Double {
     guard let windowBegan, now - windowBegan < Self.window * 2 else { return 0 }
     return now - windowBegan < Self.window ? max(worst, former) : worst

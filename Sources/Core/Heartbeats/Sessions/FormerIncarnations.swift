@@ -1,10 +1,10 @@
-// Incarnations of a peer that are over. Their heartbeats are replays, and need no challenge.
+// Remembers a peer's ended incarnations. Their heartbeats are replays, and are dropped without a challenge.
 
-/// The boot ids of the last few, as far as this node knows them.
+/// The boot ids of a peer's last few ended incarnations.
 struct FormerIncarnations: Hashable, Codable, Sendable {
   private var bootIDs: [UInt64] = []
 
-  /// So many are remembered; an older one has to prove itself again, and cannot.
+  /// The number of boot ids remembered. A replay from an older incarnation is challenged, and fails the challenge.
   static let capacity = 16
 
   func contains(_ bootID: UInt64) -> Bool { bootIDs.contains(bootID) }

@@ -3,7 +3,7 @@
 import Settings
 
 extension ClusterSettings {
-  /// Whether heartbeats between this node and another are rare until needed: one of the two serves nothing.
+  /// Whether this node and the given peer exchange heartbeats only rarely, because one of them serves no group.
   func isOnDemand(with node: Int) -> Bool { !serves(here) || !serves(node) }
 
   /// Whether a node takes part in any group.

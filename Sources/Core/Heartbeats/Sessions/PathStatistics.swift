@@ -1,9 +1,9 @@
 // Loss and round-trip time on one path between two nodes.
 //
-// Every heartbeat has a sequence of its own on each path, so a gap is a loss, and a number that was had before is a
-// replay. The last 128 numbers are remembered as bits: that is the window of RFC 4303, section 3.4.3, in which an
-// overtaken heartbeat is still good (the chunks of one round often overtake each other), and a change in quality shows
-// at once.
+// Heartbeats are numbered separately on each path, so a gap is a loss, and a repeated number is a replay. The last 128
+// numbers are kept as a bitmap, like the anti-replay window of
+// RFC 4303, section 3.4.3. Within it a reordered heartbeat is still accepted (the datagrams of one report are often
+// reordered), and a change in the path's quality shows at once.
 
 import Base
 
@@ -14,23 +14,24 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   package private(set) var lastSent: UInt64 = 0
   /// Heartbeats received since the peer was admitted.
   package private(set) var received: UInt64 = 0
-  /// When the last one arrived.
+  /// When the last heartbeat arrived on this path.
   package private(set) var lastHeard: Instant?
-  /// `sentAt` of the last one, in the peer's clock; 0 when it was not handled as soon as it arrived.
+  /// The last heartbeat's `sentAt`, on the peer's clock; 0 if that heartbeat was not handled as soon as it arrived.
   package private(set) var lastSentAt: Int64 = 0
   /// The smoothed round-trip time (RFC 6298, section 2, with its gain of 1/8); nil before the first echo.
   package private(set) var roundTrip: Duration?
-  /// The longest round trip of late, up to half a second: decays by 1/8 in each interval.
+  /// The longest recent round trip, capped at half a second. It decays by 1/8 per interval.
   package private(set) var worstRoundTrip: Duration = .zero
   /// The share of this node's heartbeats that the peer reports as lost, 0 to 1.
   package private(set) var lossOutward: Double = 0
   package var size = PathSize()
 
-  /// The last 128 sequence numbers, the newest lowest: a set bit arrived.
+  /// A bitmap of the last 128 sequence numbers, with the newest in the lowest bit. A set bit means that the heartbeat
+  /// arrived.
   private var history: UInt128 = 0
   private var historyCount = 0
 
-  /// A path that nothing was heard on; numbers follow the one that was sent last.
+  /// Creates a path on which nothing has been received. Outgoing sequence numbers continue after `lastSent`.
   package init(lastSent: UInt64 = 0) { self.lastSent = lastSent }
 
   /// Takes the next number for a heartbeat to be sent.
@@ -42,19 +43,19 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   /// The number that the next heartbeat will have.
   package var upcomingSequence: UInt64 { lastSent + 1 }
 
-  /// Whether a heartbeat with this sequence has not been had before, for certain.
+  /// Whether this sequence number is certain not to have been received before. False for numbers older than the window.
   package func isFresh(_ sequence: UInt64) -> Bool {
     guard sequence <= highestSequence else { return true }
     let age = highestSequence - sequence
     return age < UInt64(historyCount) && history >> UInt128(age) & 1 == 0
   }
 
-  /// Notes a fresh heartbeat; only one that is handled promptly measures a round trip, here or at the peer.
+  /// Records a fresh heartbeat. Only one that was handled promptly is used to measure round trips, by either side.
   package mutating func record(_ heartbeat: Heartbeat, at now: Instant, isPrompt: Bool = true) {
     received += 1
     size.take(heartbeat.response, at: now)
     guard heartbeat.sequence > highestSequence else {
-      // An obituary may have a number from before all that is remembered. It says nothing of losses.
+      // A death notice may have a sequence number older than the window, and then does not affect the loss statistics.
       let age = highestSequence - heartbeat.sequence
       if age < UInt64(historyCount) { history |= 1 << UInt128(age) }
       return
@@ -72,17 +73,19 @@ package struct PathStatistics: Hashable, Codable, Sendable {
     }
   }
 
-  /// Takes a round trip as measured, so many intervals after the heartbeat before.
+  /// Adds a round-trip sample. `intervals` is the number of heartbeat intervals since the previous heartbeat.
   private mutating func sample(_ measured: Duration, after intervals: Double) {
     roundTrip = roundTrip.map { $0 + (measured - $0) / 8 } ?? measured
-    // A single slow answer must not slow detection down for long, nor takeovers where a witness speaks rarely.
+    // The maximum decays per elapsed interval and not per sample, so that one slow answer does not delay detection and
+    // takeovers for long, even from a witness that sends rarely.
     for _ in 0..<Int(min(max(intervals.rounded(), 1), 50)) { worstRoundTrip -= worstRoundTrip / 8 }
     worstRoundTrip = max(min(measured, Self.worstLimit), worstRoundTrip)
   }
 
   private static let worstLimit: Duration = .milliseconds(500)
 
-  /// The longest round trip of late, also on a path that always takes more than half a second.
+  /// The longest recent round trip. Unlike `worstRoundTrip`, it exceeds half a second on a path that is always that
+  /// slow.
   var longestRoundTrip: Duration {
     worstRoundTrip < Self.worstLimit ? worstRoundTrip : max(worstRoundTrip, roundTrip ?? .zero)
   }
@@ -99,20 +102,19 @@ package struct PathStatistics: Hashable, Codable, Sendable {
     historyCount == 0 ? 0 : Double(historyCount - history.nonzeroBitCount) / Double(historyCount)
   }
 
-  /// The same for the last few, in which bad weather shows at once.
+  /// The share of the peer's last 16 heartbeats that did not arrive, which shows a burst of loss at once.
   private var recentLoss: Double {
     guard historyCount >= Self.recent else { return 0 }
     let arrived = (history & (1 << UInt128(Self.recent) - 1)).nonzeroBitCount
     return Double(Self.recent - arrived) / Double(Self.recent)
   }
 
-  /// How many heartbeats are the last few: so many that one loss among them delays no verdict.
+  /// The number of heartbeats that `recentLoss` covers, chosen so that a single loss does not delay failure detection.
   private static let recent = 16
 
-  /// The chance that a challenge or its answer is lost here, reckoned on the safe side: two losses and two arrivals are
-  /// added to what was seen (Agresti and Coull 1998), so that a short history does not look perfect. Should the last
-  /// few heartbeats have fared worse than all, the weather has turned; it is taken for good again only when that has
-  /// lasted.
+  /// A conservative estimate of the probability that a challenge or its answer is lost on this path. Two losses and two
+  /// arrivals are added to the observations (Agresti and Coull 1998), so that a short history does not look perfect. If
+  /// the loss among the last few heartbeats is higher, it counts instead, so the estimate rises fast and falls slowly.
   package var challengeFailure: Double {
     let lost = Double(historyCount - history.nonzeroBitCount)
     let inward = max((lost + 2) / (Double(historyCount) + 4), recentLoss)

@@ -1,9 +1,10 @@
-// What a heartbeat to a peer carries of the session: addresses, numbers, and the echo of what was heard.
+// Fills in the session's fields of an outgoing heartbeat: the receiver, the sequence number and the echo.
 
 import Base
 
 extension PeerSession {
-  /// Marks the next heartbeat on a path: its sequence and the echo of what was last heard there.
+  /// Fills in a heartbeat's receiver, sequence number and timestamp, and the echo of the last heartbeat heard on the
+  /// path.
   package mutating func stamp(_ heartbeat: inout Heartbeat, path: Int, at now: Instant) {
     address(&heartbeat, path: path)
     heartbeat.sequence = paths[path].nextSequence()
@@ -16,8 +17,8 @@ extension PeerSession {
     }
   }
 
-  /// Marks the obituary on a path: as if it were the next heartbeat there, whose number stays free for an agent that
-  /// goes on after all.
+  /// Fills in a death notice as if it were the next heartbeat on the path. The sequence number is not consumed, so a
+  /// live agent still uses it.
   package func stampObituary(_ heartbeat: inout Heartbeat, path: Int, at now: Instant) {
     address(&heartbeat, path: path)
     heartbeat.sequence = paths[path].upcomingSequence

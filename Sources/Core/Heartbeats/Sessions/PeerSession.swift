@@ -1,10 +1,12 @@
-// One peer as heard from here: which incarnation of it we listen to, over which paths, and whether it is alive.
+// The heartbeat session with one peer: which of its incarnations is admitted, over which paths, and whether it is
+// alive.
 //
-// Admission: a boot id that we do not know says nothing until its owner has answered a nonce that we have just drawn,
-// so what was recorded in an earlier incarnation, of either side, is worthless. The same goes for a heartbeat of the
-// known incarnation that is older than any network makes it, as both clocks show: it was held back. Liveness: silence
-// makes a peer suspect, a suspect is challenged on all paths, and any authentic answer clears it
-// (Docs/Design/Detection.md).
+// Admission: heartbeats with an unknown boot id are ignored until their sender has answered a fresh nonce, so a
+// recording from an earlier incarnation of either side is worthless. A heartbeat of the admitted incarnation is treated
+// likewise if the clocks show that it is older than any network delay explains.
+//
+// Liveness: silence makes a peer suspect, a suspect is challenged on all paths, and any authentic answer clears the
+// suspicion (Docs/Design/Detection.md).
 
 import Base
 import Settings
@@ -13,30 +15,32 @@ package struct PeerSession: Hashable, Codable, Sendable {
   package enum Liveness: Hashable, Codable, Sendable {
     /// Not heard since this agent started.
     case unheard
-    /// Heard, last at this time.
+    /// The peer is alive, and was last heard at the given time.
     case alive(lastHeard: Instant)
-    /// Silent for too long, and being asked.
+    /// The peer has been silent for too long, and is being challenged.
     case suspect(Suspicion)
-    /// Given up; last heard and declared dead at these times.
+    /// The peer was last heard at `lastHeard`, and declared dead at `since`.
     case dead(lastHeard: Instant, since: Instant, Death)
   }
 
   /// The evidence for a peer's death.
   package enum Death: Hashable, Codable, Sendable {
-    /// Its silence, and so many unanswered challenges.
+    /// The peer fell silent and left this number of challenges unanswered.
     case silence(challenges: Int)
-    /// Its shutdown notice: nothing of this incarnation is heard any more.
+    /// The peer announced its shutdown, so this incarnation will send nothing more.
     case shutdownNotice
-    /// Its guardian. An agent that had only hung may speak again.
+    /// The peer's guardian sent a death notice. An agent that had only hung may still resume sending.
     case obituary
   }
 
   package enum Reception: Hashable, Sendable {
-    /// New, and from the incarnation we know; whether what it says of groups is the newest heard over all paths.
+    /// The heartbeat is fresh and from the admitted incarnation. `isNewest` says that no later one has arrived on any
+    /// path.
     case accepted(isNewest: Bool)
-    /// New, and its answer to our challenge admits a new incarnation; whether an earlier one was known.
+    /// The heartbeat answers this node's challenge and admits its sender. `hasRestarted` says that it replaces an
+    /// earlier incarnation.
     case admitted(hasRestarted: Bool)
-    /// From an incarnation that we do not know, or too old to say anything of the present: to be challenged.
+    /// The heartbeat is from an unknown incarnation or is too old to trust, so its sender must be challenged.
     case unadmitted
     /// A duplicate on this path, sent after a shutdown notice, or from a former incarnation.
     case replayed
@@ -49,30 +53,30 @@ package struct PeerSession: Hashable, Codable, Sendable {
   package let id: WireID
   /// The paths, in the order of the addresses.
   package var paths: [PathStatistics]
-  /// The incarnation that was admitted; nil before.
+  /// The boot id of the peer's admitted incarnation; nil until one is admitted.
   package private(set) var bootID: UInt64?
   package internal(set) var liveness: Liveness = .unheard
   /// What the peer says of itself; nil before it was heard.
   package private(set) var report: PeerReport?
-  /// The spans of the peer's interval, as it says; of ours until then.
+  /// The timeouts derived from the peer's announced interval, or from this node's interval until the peer is heard.
   package private(set) var timing: Timing
-  /// Whether heartbeats are rare, since one of the two serves nothing and has a vote at most.
+  /// Whether heartbeats are rare, because this node or the peer serves no group and at most votes.
   package private(set) var isOnDemand = false
   /// When the last regular heartbeat was sent to the peer.
   package var spokenAt: Instant?
-  /// How near it has come to being given up while it was alive.
+  /// Statistics on how close the live peer has come to being declared dead.
   package private(set) var closeCalls = CloseCalls()
   /// The latest long gap between two heartbeats.
   private var lastGap: Absence?
   private(set) var admission = Admission()
   /// The incarnations that came before the admitted one.
   private var former = FormerIncarnations()
-  /// `sentAt` of the newest heartbeat with group records. An obituary counts only if it is later.
+  /// `sentAt` of the newest heartbeat with group records. An older death notice is ignored.
   private var lastReported: Int64 = .min
-  /// When we sent the last heartbeat that the peer has heard in its present incarnation, as far as it has said so as a
-  /// voter.
+  /// When this node sent the newest heartbeat that the peer's current incarnation has echoed without withholding its
+  /// vote.
   package private(set) var heardUs: Instant?
-  /// The same whether or not it has a vote for us.
+  /// When this node sent the newest heartbeat that the peer has echoed, with or without its vote.
   package private(set) var echoed: Instant?
   package var traffic = TrafficWatch()
   /// The peer's clock as seen from ours; nil before it was heard.
@@ -101,8 +105,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// The highest number of a heartbeat to the peer, on any path.
   package var lastSent: UInt64 { paths.map(\.lastSent).max() ?? 0 }
 
-  /// The same session for a node that has another position and another number of paths in the configuration now; a new
-  /// path's numbers go on from the others'.
+  /// Returns this session adapted to a reload, which may change the peer's index and number of paths. A new path
+  /// continues from the highest sequence number of the other paths.
   package func moved(to node: Int, in settings: ClusterSettings) -> PeerSession {
     var moved = self
     moved.node = node
@@ -116,11 +120,12 @@ package struct PeerSession: Hashable, Codable, Sendable {
 
   // MARK: Receiving
 
-  /// Takes an authentic heartbeat of this peer and says what it is worth; only accepted and admitted ones count.
+  /// Processes an authenticated heartbeat from this peer and classifies it. The caller may use its contents only if it
+  /// is accepted or admitted.
   ///
   /// - Parameters:
   ///   - ownBootID: This node's boot id. A heartbeat to an earlier incarnation may be a replay.
-  ///   - isPrompt: Whether it is handled as soon as it arrived, so that it says something about round trips.
+  ///   - isPrompt: Whether the heartbeat is handled as soon as it arrived, so that it can measure a round trip.
   package mutating func receive(
     _ heartbeat: Heartbeat,
     ownBootID: UInt64,
@@ -155,7 +160,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
       if let earlier = admission.earlierCandidate, earlier != bootID { former.add(earlier) }
       admission.close()
       clockLead = nil
-      // The answer is of now. If anything was written long after it, that clock was wrong.
+      // An answer to the nonce is known to be current. A much later timestamp in an earlier heartbeat therefore came
+      // from a wrong clock, and is forgotten.
       if lastWritten > heartbeat.sentAt + Admission.answerLifetime.nanoseconds {
         report?.writtenAt = .min
         lastReported = .min
@@ -164,8 +170,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
     return .accepted(isNewest: note(heartbeat, ownBootID: ownBootID, at: now, isPrompt: isPrompt))
   }
 
-  /// Takes a heartbeat whose number has been had. A silent peer may send such ones: a host that was set back to an
-  /// earlier state counts from there. So it has to prove itself as if it were new.
+  /// Handles a heartbeat with a sequence number that was already used. From a live peer it is a replay. A dead peer may
+  /// have been restored from a snapshot and be reusing numbers, so it must answer a challenge like a new incarnation.
   private mutating func receiveUsedNumber(
     _ heartbeat: Heartbeat,
     _ answersUs: Bool,
@@ -185,7 +191,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     return .unadmitted
   }
 
-  /// What becomes of a datagram by its header alone; nil when it has to be read.
+  /// Returns the reason to reject a datagram on its header alone; nil if the whole datagram must be read.
   package func refusal(of header: HeartbeatHeader, at now: Instant) -> Reception? {
     let isKnown = header.bootID == bootID
     guard !header.isSpecial, !isKnown || !paths[Int(header.path)].isFresh(header.sequence) else { return nil }
@@ -193,8 +199,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
     return admission.hasJustAsked(at: now, every: timing.challengeSpacing) ? .unadmitted : nil
   }
 
-  /// Whether an incarnation is known to be over. Only a live one proves that: a host that was taken back to an earlier
-  /// state has an earlier agent, too.
+  /// Whether the incarnation with this boot id is known to have ended. Only a live successor proves that, because a
+  /// host restored from a snapshot runs an earlier incarnation again.
   private func isOver(_ bootID: UInt64) -> Bool { isAlive && former.contains(bootID) }
 
   private mutating func admit(_ newBootID: UInt64) {
@@ -211,18 +217,18 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// When the newest heartbeat was written, by the peer's clock.
   private var lastWritten: Int64 { report?.writtenAt ?? .min }
 
-  /// Whether a heartbeat of the known incarnation is not older than a second, or so many intervals: a lease, and the
-  /// way here. An agent that hung before it sent what it had written holds what it has for as long as that, and an
-  /// obituary is sent when it ends. A peer that was given up has no lease any more: if its clock is behind by as much,
-  /// its host may have stood still, and it learns that from the question.
+  /// Whether a heartbeat of the admitted incarnation is at most one second or 2.25 intervals old, whichever is longer.
+  /// That covers a lease plus transit: an agent that hung before sending keeps its VIPs that long, and its death notice
+  /// is sent when the lease ends. For a peer that was declared dead, the limit is one lease: if its clock is further
+  /// behind, its host may have been paused, which it learns from the challenge.
   private func isRecent(_ heartbeat: Heartbeat, at now: Instant) -> Bool {
     guard let clockLead else { return true }
     return clockLead.isRecent(heartbeat, within: max(.seconds(1), rhythm.scaled(by: 2.25)), at: now)
       && (isAlive || !clockLead.isOlder(heartbeat, than: timing.lease, at: now))
   }
 
-  /// For how long at least this host has stood still, if a heartbeat of the known incarnation shows that: the peer's
-  /// clock has leapt ahead of ours, which no delay can do.
+  /// Returns a lower bound on how long this host was paused, or nil if the heartbeat shows no pause. A pause makes the
+  /// peer's clock leap ahead of the local one, which no network delay can do.
   package func standstill(shownBy heartbeat: Heartbeat, at now: Instant) -> Duration? {
     guard heartbeat.bootID == bootID, let span = clockLead?.standstill(shownBy: heartbeat, at: now) else { return nil }
     return span > Timing.catchUp ? span : nil
@@ -231,10 +237,10 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// How far our clock is ahead of the peer's, at most.
   package var lead: Duration? { clockLead?.least }
 
-  /// By which share the peer's clock runs faster than ours; nil while that cannot be told.
+  /// The fraction by which the peer's clock runs faster than the local one; nil while that is unknown.
   package var clockDrift: Double? { clockLead?.rates?.drift }
 
-  /// The peer's present silence and its latest long one, each less the regular time between two heartbeats.
+  /// Returns the peer's current silence and its latest long silence, each minus the regular time between heartbeats.
   package func absences(pace: Duration, at now: Instant) -> [Absence] {
     let gaps: [Absence?] = [lastHeard.map { Absence(length: now - $0, until: now) }, lastGap]
     return gaps.compactMap { $0.map { Absence(length: $0.length - (isOnDemand ? rhythm : pace), until: $0.until) } }
@@ -243,16 +249,16 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// Begins to compare the clocks anew, after this host stood still.
   package mutating func forgetClock() { clockLead?.forgetCertainty() }
 
-  /// When a heartbeat that has just been taken was written, by our clock, as if the fastest ever had been on its way
-  /// for no time at all.
+  /// Returns when a just-received heartbeat was written, on the local clock, assuming that the fastest heartbeat so far
+  /// had no transit time.
   package func timeOfWriting(_ heartbeat: Heartbeat, at now: Instant) -> Instant {
     guard let clockLead else { return now }
     return min(now, Instant(nanoseconds: heartbeat.sentAt) + clockLead.least)
   }
 
-  /// Takes an obituary: written with the last heartbeat of the agent that said something of groups, and worth nothing
-  /// once the agent has said more of them, on whatever path. One for a hung agent is sent when its lease has run out.
-  /// Its number may have been used since for a challenge.
+  /// Handles a death notice. The agent prepares the notice with each heartbeat that carries group records, so the
+  /// notice is void once newer records have arrived on any path. For a hung agent it is sent when the lease has
+  /// expired. Its sequence number is not checked, because a challenge may have used that number since.
   private mutating func takeObituary(_ heartbeat: Heartbeat, at now: Instant) -> Reception {
     guard isAlive, let lastHeard, heartbeat.sentAt >= lastReported, isRecent(heartbeat, at: now) else {
       return .replayed
@@ -260,18 +266,18 @@ package struct PeerSession: Hashable, Codable, Sendable {
     paths[Int(heartbeat.path)].record(heartbeat, at: now, isPrompt: false)
     let newest = max(lastWritten, heartbeat.sentAt)
     report?.writtenAt = newest
-    // It counts once.
+    // Moving past the notice's timestamp makes any duplicate count as a replay.
     lastReported = heartbeat.sentAt + 1
     liveness = .dead(lastHeard: lastHeard, since: now, .obituary)
     return .obituary
   }
 
-  /// Takes in what the peer says of itself. Whether it is the newest.
+  /// Records a valid heartbeat and marks the peer as alive. Returns whether the heartbeat is the newest on all paths.
   private mutating func note(_ heartbeat: Heartbeat, ownBootID: UInt64, at now: Instant, isPrompt: Bool) -> Bool {
     paths[Int(heartbeat.path)].record(heartbeat, at: now, isPrompt: isPrompt)
-    // Whether it heard us before it fell silent says nothing of now.
+    // A dead peer's last report is discarded, because whether the peer heard this node back then no longer matters.
     let former = isAlive ? report : nil
-    // After an absence of this agent's own, a silence says nothing of the peer.
+    // A close call is not recorded after a stall of this agent, because the silence was then not the peer's fault.
     if isPrompt, case .suspect(let suspicion) = liveness {
       closeCalls.note(CloseCall(silence: now - suspicion.lastHeard, detectionTime: detectionTime), at: now)
     }
@@ -294,7 +300,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
 
   // MARK: Admission
 
-  /// Whether an unadmitted incarnation may be challenged now; notes that it is.
+  /// Returns whether the rate limit allows a challenge to an unadmitted incarnation, and if so counts that challenge.
   package mutating func takeChallenge(at now: Instant) -> Bool {
     guard !admission.hasJustAsked(at: now, every: timing.challengeSpacing) else { return false }
     admission.noteAsking(at: now)
@@ -314,7 +320,8 @@ package struct PeerSession: Hashable, Codable, Sendable {
     admission.lastAttempt.map { now - $0 < timing.detectionTime() } ?? false
   }
 
-  /// Whether the peer hears us; nil while nothing of it arrives. It takes a moment to do so after either has started.
+  /// Returns whether the peer hears this node; nil while nothing arrives from the peer. One-way contact is tolerated
+  /// for one detection time, since it is normal just after either side has started.
   package func hearsUs(at now: Instant) -> Bool? {
     if isAlive { return report?.oneWaySince.map { now - $0 < detectionTime } ?? true }
     // A peer that has not heard us since it started cannot answer our challenge, and so is never admitted.
@@ -322,9 +329,10 @@ package struct PeerSession: Hashable, Codable, Sendable {
     return false
   }
 
-  /// Until when an incarnation that speaks but has not been admitted is waited for; nil when there is none.
+  /// Until when to wait for a peer that is sending but has not been admitted; nil if there is no such attempt.
   ///
-  /// A live one is admitted within a few round trips. Recordings of a dead one may go on for ever, so the wait ends.
+  /// A live agent is admitted within a few round trips. Replays of a dead one may go on for ever, so the wait is
+  /// limited.
   package var contactUntil: Instant? {
     guard !isAlive, let first = admission.firstAttempt, let last = admission.lastAttempt else { return nil }
     let timeout = max(timing.detectionTime() * 5, .seconds(1))

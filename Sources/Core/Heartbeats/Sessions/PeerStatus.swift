@@ -1,33 +1,32 @@
-// How another node stands, as far as groups care: a plain value that is worked out from the session whenever it is
-// needed.
+// A snapshot of a peer's state for the groups' rules, computed from the session whenever it is needed.
 
 import Base
 
 package struct PeerStatus: Hashable, Sendable {
-  /// Held to be alive.
+  /// Whether the peer has been heard and has not been declared dead.
   package let isAlive: Bool
-  /// Alive, and hearing us.
+  /// Whether the peer is alive and hears this node.
   package let isTwoWay: Bool
-  /// Since when it says that it does not hear us.
+  /// Since when the peer has reported that it does not hear this node; nil if it does, or is dead.
   package let oneWaySince: Instant?
-  /// The fingerprint of its configuration; nil before it has said anything.
+  /// The fingerprint of the peer's configuration; nil before the peer was heard.
   package let fingerprint: UInt64?
-  /// Whether its version forwards to a draining node, and lets one take the group back.
+  /// Whether the peer's release forwards connections to a draining node, and lets that node take the group back.
   package let knowsDrains: Bool
-  /// Whether its version keeps its sockets while a takeover is provisional.
+  /// Whether the peer's release keeps its sockets while a takeover is provisional.
   package let knowsRideThrough: Bool
-  /// Whether its version probes afresh when the master asks. That came with the same release.
+  /// Whether the peer's release reruns its probes when the master asks. That was added together with ride-through.
   package var knowsRechecks: Bool { knowsRideThrough }
-  /// Whether its version probes afresh for any failure, and takes a group while all nodes are unhealthy.
+  /// Whether the peer's release reruns its probes for any failure, and takes a group while all nodes are unhealthy.
   package let knowsSharedFailures: Bool
-  /// Whether its version lets the last master resume, yields as a stand-in, and carries a manual handover. That came
-  /// with the same release.
+  /// Whether the peer's release (0.4.0 or later) lets the last master resume, yields after a provisional takeover, and
+  /// keeps a manual handover in force.
   package var knowsIncumbency: Bool { knowsSharedFailures }
-  /// When it was declared dead for its silence.
+  /// When the peer was declared dead for its silence; nil if it is alive or died otherwise.
   package let silentSince: Instant?
-  /// Whether this host received any frame during its last silence; nil if that is not known.
+  /// Whether this host received any frame during the peer's last silence; nil if that is unknown.
   package let hadTraffic: Bool?
-  /// The evidence for its death, if it was alive before.
+  /// The evidence for the peer's death; nil if the peer is alive or was never heard.
   package let death: Death?
 
   package enum Death: Hashable, Codable, Sendable {

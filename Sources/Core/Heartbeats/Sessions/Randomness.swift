@@ -1,11 +1,11 @@
-// Random numbers for a node, which is compiled without knowing its generator, and the standard library's
-// `random(in:using:)` would then work out each step of its arithmetic at run time.
+// Random numbers for a node. The node is compiled without knowing its generator's type, so the standard library's
+// `random(in:using:)` would run as slow, unspecialised generic code.
 
 extension RandomNumberGenerator {
   /// A number for a challenge; never 0, which stands for none.
   package mutating func nonce() -> UInt64 { max(next(), 1) }
 
-  /// Any number in a range, each as likely as another.
+  /// Returns a uniformly distributed random number in the range.
   package mutating func number(in range: ClosedRange<Double>) -> Double {
     AnyGenerator.number(in: range) { next() }
   }

@@ -9,12 +9,13 @@ extension PeerSession {
     package var lastHeard: Instant
     package var since: Instant
     package var challengesSent: Int
-    /// When the last challenge that a verdict needs was sent.
+    /// When enough challenges had been sent to declare the peer dead; nil until then.
     package var enoughSince: Instant?
     package var nextChallenge: Instant
-    /// Before this time there is no verdict: the peer's lease may run, or this agent has only just begun to listen.
+    /// The peer is not declared dead before this time, because its lease may still run, or this agent has only just
+    /// begun to listen.
     package var earliestVerdict: Instant
-    /// The verdict was due at a time at which this agent was late, so one more challenge was sent.
+    /// Whether declaring the peer dead was postponed by one more challenge, because this agent was late at that moment.
     package var wasPutOff = false
   }
 
@@ -52,7 +53,7 @@ extension PeerSession {
     liveness = .dead(lastHeard: lastHeard, since: now, .shutdownNotice)
   }
 
-  // MARK: How certain a verdict is
+  // MARK: Detection time
 
   /// The worst recent round trip over the paths that are in use.
   package var worstRoundTrip: Duration { paths.map(\.worstRoundTrip).max() ?? .zero }
@@ -69,7 +70,7 @@ extension PeerSession {
     }
   }
 
-  /// From the last heartbeat to the verdict, under what is known of the paths.
+  /// The time from the peer's last heartbeat until it is declared dead, given the paths' measured loss and round trips.
   package var detectionTime: Duration {
     timing.detectionTime(roundTrip: worstRoundTrip, failure: challengeFailure) + (suspectAfter - timing.suspectAfter)
   }
@@ -82,7 +83,7 @@ extension PeerSession {
 
   // MARK: Judging
 
-  /// When silence next means something; nil while there is nothing to wait for.
+  /// When the peer becomes suspect or is challenged next; nil if the peer is dead or was never heard.
   package var nextDeadline: Instant? {
     switch liveness {
     case .unheard, .dead: nil
@@ -99,7 +100,7 @@ extension PeerSession {
     case dead(silence: Duration, challenges: Int)
   }
 
-  /// Judges the silence up to now.
+  /// Advances failure detection to `now`, and returns whether to challenge the peer or to treat it as dead.
   package mutating func judge(at now: Instant) -> Judgement {
     switch liveness {
     case .unheard, .dead:
@@ -114,8 +115,9 @@ extension PeerSession {
           challengesSent: 1,
           enoughSince: nil,
           nextChallenge: next,
-          // Counted from when the silence is noticed: what this agent slept through says nothing. A peer with a long
-          // interval is challenged for as long as others: its latency may have grown meanwhile.
+          // The wait counts from when the silence is noticed, because time in which this agent was stalled proves
+          // nothing. A peer with rare heartbeats is challenged for as long as any other, because its latency may have
+          // grown meanwhile.
           earliestVerdict: now + (timing.leaseRunsOut - timing.suspectAfter)
         )
       )
@@ -145,7 +147,8 @@ extension PeerSession {
       {
         suspicion.enoughSince = now
       }
-      // Once enough were asked, nothing is waited for but the lease.
+      // Once enough challenges are sent, only the peer's lease delays the decision, so the timer must fire when it
+      // ends.
       if suspicion.enoughSince != nil, now < suspicion.earliestVerdict {
         suspicion.nextChallenge = min(suspicion.nextChallenge, suspicion.earliestVerdict)
       }
@@ -154,10 +157,10 @@ extension PeerSession {
     }
   }
 
-  /// Doubts a verdict that would rest on this agent's own lateness: a suspicion starts anew, with all its challenges,
-  /// and with as long a silence as any verdict takes.
+  /// Restarts the suspicion of a silent peer after this agent was late, so that the agent's own stall cannot get the
+  /// peer declared dead. All challenges are repeated, and the wait for the peer's lease starts over.
   ///
-  /// - Parameter pausedAt: When the agent last ran, if the silence that it had listened to until then counts.
+  /// - Parameter pausedAt: When the agent last ran, if the wait for the lease is to resume from there instead.
   package mutating func restartSuspicion(at now: Instant, pausedAt: Instant?) {
     switch liveness {
     case .alive(let lastHeard) where now - lastHeard >= suspectAfter:

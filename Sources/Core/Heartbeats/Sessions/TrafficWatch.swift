@@ -1,21 +1,22 @@
-// Two nodes that lose each other cannot tell at once which of them is cut off. Afterwards they can, if one has received
-// frames from the network all the while and the other none. That decides only whether an outage is reported.
+// Two nodes that lose contact cannot tell at once which of them is cut off. They can afterwards, if one kept receiving
+// frames from the network and the other received none. The result decides only whether an outage is reported.
 
 import Base
 
 /// Whether this host has received anything during a peer's present or last silence.
 package struct TrafficWatch: Hashable, Codable, Sendable {
-  /// When the peer was last heard before it.
+  /// When the peer was last heard before the silence that is being watched.
   private var silence: Instant?
   private var first: UInt64?
   private var latest: UInt64?
   private var isAsked: Bool = false
-  /// Nil while that is not known.
+  /// Whether this host received frames during the peer's silence; nil while that is unknown.
   package private(set) var hasReceived: Bool?
 
-  /// Notes that the peer is still silent. Only that shows that the latest count is from before the network healed.
+  /// Records that the peer is still silent, which proves that the latest frame count was taken before the network
+  /// healed.
   ///
-  /// - Returns: Whether another count is wanted.
+  /// - Returns: Whether another frame count is needed.
   package mutating func noteSilence(since lastHeard: Instant) -> Bool {
     if silence != lastHeard { (silence, first, latest, hasReceived) = (lastHeard, nil, nil, nil) }
     if first != latest { hasReceived = true }
