@@ -1,4 +1,5 @@
-// Between the node and the speaker: routes and the lease go there, and the sessions come back as inputs and events.
+// Connects the node to the BGP speaker process. Routes and lease renewals go to the speaker, and the states of the BGP
+// sessions come back as node inputs and journal events.
 
 import BGP
 import Base
@@ -15,29 +16,30 @@ import System
 /// Carries out the effects on BGP routes. Used on the heartbeat loop only.
 final class HostSpeaker: HostService {
   let link = SpeakerLink()
-  /// One for each of this node's peers.
+  /// The status of the BGP session with each configured router.
   private var sessions: [BGPSessionStatus] = []
-  /// Why no speaker runs.
+  /// Why no speaker process is running; nil if there is no such problem.
   private var problem: String?
   private let program: Program
   private let journal: JournalService
-  /// Nil until there have been peers.
+  /// The timer that tells the speaker when the lease expires. Nil until a BGP peer has been configured.
   private var timer: LeaseTimer?
   private var leaseEnds: Instant?
-  /// When the timer runs out.
+  /// When the speaker's lease timer expires.
   private var timerEnds: Instant?
   private var hasRoutes: Bool = false
-  /// What the node was told last.
+  /// The BGP session state last reported to the node.
   private var told: Input = .bgpSessions([])
 
-  /// How long sessions without routes outlast the lease. They attract no traffic, and a late agent still needs them.
+  /// How long BGP sessions outlast the lease while they carry no routes. Such BGP sessions attract no traffic, and an
+  /// agent that is merely late will still need them.
   private static let grace: Duration = .seconds(2)
 
   init(_ program: Program, _ journal: JournalService) { (self.program, self.journal) = (program, journal) }
 
-  /// Takes a configuration that has come into force.
+  /// Passes a newly applied configuration on to the speaker.
   ///
-  /// - Parameter plan: Nil when this node has no peers.
+  /// - Parameter plan: Nil if this node has no BGP peers.
   func configure(_ plan: SpeakerPlan?, virtual: Set<IPAddress>, for driver: NodeDriver) {
     if plan == nil { problem = nil }
     if plan != nil, timer == nil { begin(for: driver) }
@@ -69,7 +71,7 @@ final class HostSpeaker: HostService {
 
   // MARK: What the node wants
 
-  /// Lets the sessions live as long as the lease, and as the gate.
+  /// Extends the speaker's timer, so that the BGP sessions last as long as the lease and the gate.
   func renew(until end: Instant, for driver: NodeDriver) {
     leaseEnds = end
     guard let timer else { return }
@@ -77,7 +79,8 @@ final class HostSpeaker: HostService {
     timer.set(until: new)
     // The clock is read last, so that no expiry that the speaker has seen is missed here.
     guard let former = exchange(&timerEnds, with: new), BootClock.now >= former else { return }
-    // Not within this turn: the node may have yet to learn that its lease is lost, and to withdraw its routes.
+    // The speaker is resumed in a later task, because the node may not yet have noticed its lost lease and withdrawn
+    // its routes.
     driver.eventLoop.execute { [link] in link.change { $0.resumptions += 1 } }
   }
 
@@ -138,7 +141,7 @@ final class HostSpeaker: HostService {
     if case .lost(let cause) = news { fail(cause) } else { problem = nil }
     let new: [BGPSessionStatus] = sessions.map { (former: BGPSessionStatus) in
       switch news {
-      // A report may be from before a reload.
+      // The speaker's report may predate a reload, so only the configured peers are taken from it.
       case .sessions(let all): return all.first { $0.peer == former.peer } ?? former
       case .lost(let cause):
         var status = BGPSessionStatus(peer: former.peer)
@@ -150,7 +153,7 @@ final class HostSpeaker: HostService {
     show(new, for: driver)
   }
 
-  /// A session that carries no address family is as good as down.
+  /// The number of BGP sessions in each state. A BGP session that carries no address family counts as down.
   private var count: BGPSessionCount {
     let down: [BGPSessionStatus] = sessions.filter(\.families.isEmpty)
     return BGPSessionCount(
@@ -182,7 +185,7 @@ final class HostSpeaker: HostService {
 }
 
 extension SpeakerPlan {
-  /// Nil for a node without peers.
+  /// Returns nil for a node without BGP peers.
   init?(_ settings: ClusterSettings, _ passwords: BGPPasswords) {
     guard let bgp: BGPSettings = settings.bgp, !bgp.peers.isEmpty else { return nil }
     var byFile: [String: [UInt8]] = [:]

@@ -1,5 +1,5 @@
-// The agent's side of the speaker: it starts one while there are peers, tells it what should be, and replaces one that
-// ends or hangs. That has a thread of its own, so that the heartbeat loop only leaves its wishes here.
+// Starts the BGP speaker process while BGP peers are configured, sends it the desired state, and replaces it if it
+// exits or hangs. This runs on its own thread, so the heartbeat loop only has to store the desired state.
 
 import BGP
 import Base
@@ -11,19 +11,20 @@ import Speaker
 import Synchronization
 import System
 
-/// The speaker, whichever process that is at the time. Any thread may use it.
+/// The connection to the current BGP speaker process. Any thread may use it.
 final class SpeakerLink: Sendable {
-  /// What should be.
+  /// The desired state of the BGP speaker.
   struct Wishes: Sendable {
-    /// Nil for no speaker.
+    /// Nil if no speaker should run.
     var plan: SpeakerPlan?
     /// The VIPs, which are never a next hop.
     var virtual: Set<IPAddress> = []
     var routes: [IPAddress: BGPRoute] = [:]
-    /// These count up when the routes have changed, and when the host's addresses may have.
+    /// `routesVersion` is incremented when the routes change, and `addressesVersion` when the host's addresses may
+    /// have.
     var routesVersion: Int = 0
     var addressesVersion: Int = 0
-    /// Counts up when the lease had expired, and `routes` are those of the new one.
+    /// Incremented when a new lease follows an expired one, once `routes` holds the routes of the new lease.
     var resumptions: Int = 0
     /// The shutdown message sent to the routers when the plan is removed.
     var shutdownMessage: String = "the peer was removed"
@@ -31,7 +32,7 @@ final class SpeakerLink: Sendable {
 
   enum News: Sendable {
     case sessions([BGPSessionStatus])
-    /// There is no speaker, for this cause.
+    /// The speaker process ended, hung or could not be started; the string says which.
     case lost(String)
   }
 
@@ -49,18 +50,18 @@ final class SpeakerLink: Sendable {
   /// A speaker that has lived so long is replaced without a pause.
   private static let stableAfter: Duration = .seconds(10)
 
-  /// Never waits for the speaker.
+  /// Edits the desired state and wakes the link's thread. Never waits for the speaker.
   func change(_ edit: (inout Wishes) -> Void) {
     wishes.withLock { edit(&$0) }
     if !isRung.exchange(true, ordering: .sequentiallyConsistent) { eventfd_write(doorbell.number, 1) }
   }
 
-  /// Starts the thread; false when the system has none to give. To be called once.
+  /// Starts the link's thread, and returns false if it cannot be created. Call it only once.
   func begin(_ start: @escaping Start, report: @escaping @Sendable (News) -> Void) -> Bool {
     doorbell.number >= 0 && SideThread.start { [self] in run(start, report) }
   }
 
-  /// Has the sessions ended with a Cease, and waits for that for a second at most.
+  /// Tells the speaker to close its BGP sessions with a Cease notification, and waits up to a second for it to exit.
   func finish() {
     change { ($0.plan, $0.shutdownMessage) = (nil, "Baton is stopping") }
     for _ in 0..<1000 where isSpeaking.load(ordering: .sequentiallyConsistent) { usleep(1000) }
@@ -94,7 +95,7 @@ final class SpeakerLink: Sendable {
     }
   }
 
-  /// One speaker from its start to its end. Returns the cause of that, unless it was wished for.
+  /// Runs one speaker process until it ends. Returns why it ended, or nil if it was asked to stop.
   private func runOne(_ start: Start, _ report: (News) -> Void) -> String? {
     isSpeaking.store(true, ordering: .sequentiallyConsistent)
     defer { isSpeaking.store(false, ordering: .sequentiallyConsistent) }
@@ -124,7 +125,7 @@ final class SpeakerLink: Sendable {
   }
 }
 
-/// What one speaker has been told.
+/// The state already sent to one speaker process, so that only changes are sent.
 private struct Briefing {
   private var plan: SpeakerPlan?
   private var routesVersion: Int?
@@ -141,7 +142,7 @@ private struct Briefing {
     }
     var orders: [SpeakerOrder] = []
     if wanted.routesVersion != routesVersion { orders.append(.routes(Array(wanted.routes.values))) }
-    // After a failure the kernel is asked again with the speaker's next report.
+    // If reading the host's addresses fails, the speaker's next report causes a retry.
     if wanted.addressesVersion != addressesVersion, let all = try? InstalledAddress.reachable() {
       let own: [BGPHostAddresses.Entry] = all.filter {
         $0.protocolTag != InstalledAddress.batonTag && !wanted.virtual.contains($0.address)

@@ -1,5 +1,5 @@
-// The virtual services of all groups, and what the kernel is to have of each. Probes find the same things again and
-// again, so a group is only looked at again when something has changed.
+// The virtual services of all groups, and the desired IPVS table of each. Most probe results repeat the last one, so a
+// group's table is rebuilt only after a change.
 
 import Balancing
 import Base
@@ -15,7 +15,7 @@ struct BalancedGroups: Sendable {
   struct Group: Sendable {
     let settings: GroupSettings
     fileprivate(set) var services: [Balancer]
-    /// As the kernel is to have it; nil when it has to be made anew.
+    /// The group's cached IPVS table; nil if it must be rebuilt.
     fileprivate var table: GroupServices?
   }
 
@@ -44,7 +44,7 @@ struct BalancedGroups: Sendable {
   /// The service with this name; nil when there is none.
   func service(_ name: ServiceName) -> Balancer? { places[name].map { groups[$0.group].services[$0.service] } }
 
-  /// Takes on a configuration. What stays keeps its verdicts, drains and shares.
+  /// Applies a configuration. Servers that remain keep their verdicts, drains and current weights.
   mutating func configure(_ settings: ClusterSettings, at now: Instant) -> [ServiceEvent] {
     let former = self
     var events: [ServiceEvent] = []
@@ -66,7 +66,7 @@ struct BalancedGroups: Sendable {
     return events
   }
 
-  /// Changes a service; nothing when there is none with this name.
+  /// Applies `change` to the named service and returns the resulting events. Does nothing if there is no such service.
   mutating func change(_ name: ServiceName, _ change: (inout Balancer) -> [BalanceEvent]) -> [ServiceEvent] {
     guard let place = places[name] else { return [] }
     let events = change(&groups[place.group].services[place.service])
@@ -85,14 +85,14 @@ struct BalancedGroups: Sendable {
     return events
   }
 
-  /// Does what is due.
+  /// Advances the timers of all services, and returns the resulting events.
   mutating func advance(to now: Instant) -> [ServiceEvent] {
-    // Most services wait for nothing, and there may be thousands.
+    // Most services have no timer pending, and there may be thousands.
     guard groups.contains(where: { $0.services.contains(where: \.isWaiting) }) else { return [] }
     return names.flatMap { name in change(name) { $0.advance(to: now) } }
   }
 
-  /// What the kernel is to have now.
+  /// Returns the desired IPVS table of each group.
   mutating func table(at now: Instant) -> [GroupServices] {
     groups.indices.map { index in
       let group = groups[index]
@@ -101,10 +101,10 @@ struct BalancedGroups: Sendable {
       let table = GroupServices(
         addresses: group.settings.virtualAddresses,
         services: group.services.flatMap { $0.services(at: now) },
-        // Where a host is also a server that answers directly, it would send on what the other one sends it.
+        // With direct return, a standby is also a real server, and its IPVS would forward the master's packets again.
         isOnStandby: !group.settings.delivery.isDirectReturn
       )
-      // The last step is made when nothing grows any more.
+      // The table is not cached while a weight is ramping up, so that the final weight is installed too.
       groups[index].table = isGrowing ? nil : table
       return table
     }

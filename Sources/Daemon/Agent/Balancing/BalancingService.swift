@@ -15,11 +15,11 @@ import System
 
 /// The kernel's side of virtual services.
 protocol ServiceTable: Sendable {
-  /// Says what is to be there; twice a second while there is anything, changed or not.
+  /// Sets the desired IPVS table. Called twice a second while there are services, even if nothing has changed.
   func balance(_ groups: [GroupServices])
-  /// Has the kernel tell other hosts of connections, and hear of theirs; nil for no longer.
+  /// Configures IPVS connection synchronization with other hosts; nil stops it.
   func synchronize(_ sync: ServiceSync?)
-  /// Reads what was counted; the completion may be called on any thread.
+  /// Reads the IPVS counters. The completion may be called on any thread.
   func serviceCounters(_ completion: @escaping @Sendable (Result<[ServiceCounters], SystemError>) -> Void)
 }
 
@@ -32,7 +32,7 @@ final class BalancingService: BalancerAccess {
     var kernel: (any ServiceTable)?
     var sync: ServiceSync?
     var timer: RepeatedTask?
-    /// What an earlier incarnation was told, until its services are configured.
+    /// The server drains saved by the previous agent, kept until their services are configured.
     var remembered: [DrainedServer]
     /// The callback of `watchVerdicts`, and the groups last reported to it.
     var whenProbed: (@Sendable (Set<WireID>) -> Void)?
@@ -44,13 +44,13 @@ final class BalancingService: BalancerAccess {
   private let note: @Sendable (ServiceEvent) -> Void
   private let keep: @Sendable ([DrainedServer]) -> Void
 
-  /// How often the kernel's services are reconciled. `ReviewPace` leaves some turns out if the table is large.
+  /// How often the kernel's IPVS table is reconciled. `ReviewPace` skips some rounds if the table is large.
   private static let interval: TimeAmount = .milliseconds(500)
 
   /// - Parameters:
-  ///   - drains: The drains saved by an earlier incarnation.
-  ///   - keep: Keeps the drains for the next one.
-  ///   - note: Takes what happened.
+  ///   - drainedServers: The drains saved by an earlier incarnation.
+  ///   - keep: Saves the drains for the next incarnation.
+  ///   - note: Receives the events of the services.
   init(
     _ drainedServers: [DrainedServer],
     on eventLoop: any EventLoop,
@@ -77,7 +77,7 @@ final class BalancingService: BalancerAccess {
     }
   }
 
-  /// Learns the services, and keeps of what it knows all that still holds.
+  /// Applies a configuration, keeping the state of the services and servers that remain.
   func configure(_ settings: ClusterSettings) {
     eventLoop.execute { [self] in
       let now = BootClock.now
@@ -93,7 +93,7 @@ final class BalancingService: BalancerAccess {
     }
   }
 
-  /// Takes what probes have found; those of groups are none of its business. Does not block.
+  /// Records the probe results of real servers, and ignores those of groups. Does not block.
   func take(_ results: [ProbeRunner.Finished]) {
     guard results.contains(where: { $0.key.server != nil }) else { return }
     eventLoop.execute { [self] in
@@ -104,7 +104,7 @@ final class BalancingService: BalancerAccess {
 
   // MARK: On the control loop
 
-  /// Tells everybody what is new.
+  /// Logs the events, saves changed drains, sends the table to the kernel, and reports newly probed anycast groups.
   private func settle(_ events: [ServiceEvent]) {
     events.forEach(note)
     if events.contains(where: \.change.changesDrain) {
@@ -119,7 +119,7 @@ final class BalancingService: BalancerAccess {
     report(probed)
   }
 
-  /// Only a host with services has anything to do here.
+  /// Starts the periodic timer if this host has virtual services, and stops it otherwise.
   private func runTimer() {
     if state.value.services.isEmpty {
       state.value.timer?.cancel()
@@ -133,7 +133,7 @@ final class BalancingService: BalancerAccess {
     }
   }
 
-  /// Reads the kernel's counters; hands them over on the control loop, or why there are none.
+  /// Reads the IPVS counters, and passes them or the error to the completion on the control loop.
   private func count(_ completion: @escaping @Sendable (Result<[ServiceCounters], SystemError>) -> Void) {
     guard let kernel = state.value.kernel, !state.value.services.isEmpty else { return completion(.success([])) }
     let asked = BootClock.now
@@ -159,7 +159,7 @@ final class BalancingService: BalancerAccess {
     }
   }
 
-  /// Gives a server no new connections, or again.
+  /// Drains a real server, so that it gets no new connections, or resumes it.
   func drainServer(
     _ request: ServerDrainRequest,
     _ status: StatusReport,
@@ -175,7 +175,7 @@ final class BalancingService: BalancerAccess {
           : service.resume(of: server, at: now)
       }
       settle(events)
-      // A drain that only ends at another time is no event.
+      // Changing only a drain's end time causes no event, so the drain has to be saved here.
       if events.isEmpty { keep(state.value.services.drainedServers(at: now)) }
       report(status, refusals: refusals) { report in
         guard let answer = ServerDrainReport(report, name, server) else {

@@ -1,4 +1,4 @@
-// A drain outlives the agent, since a server is often out for longer than a host needs for an upgrade of Baton.
+// Server drains survive a restart of the agent, since a server's maintenance often outlasts an upgrade of Baton.
 
 import Balancing
 import Base
@@ -8,7 +8,7 @@ import Journal
 extension DrainedServer {
   var name: ServiceName { ServiceName(group: group, service: service) }
 
-  /// Drains the server again, unless its time is up.
+  /// Restores this saved drain in the balancer, unless the drain has expired.
   func restore(in balancer: inout Balancer, at now: Instant) -> [BalanceEvent] {
     let left = until.map { $0 - .now }
     guard left.map({ $0 > .zero }) ?? true, let server = balancer.servers.first(where: { $0.server.name == server })
@@ -65,7 +65,7 @@ extension BalancedGroups {
 }
 
 extension BalanceEvent {
-  /// Whether it drained or resumed a server.
+  /// Whether this event drained or resumed a server.
   var changesDrain: Bool {
     switch self {
     case .drainBegan, .resumed: true

@@ -3,18 +3,18 @@
 
 import Base
 
-/// When the kernel's services are compared with the wanted ones again.
+/// Decides when the kernel's IPVS table is next compared with the desired one.
 struct ReviewPace: Sendable {
   private var next: Instant?
 
   /// Somewhat less than the interval of `BalancingService`.
   private static let interval: Duration = .milliseconds(450)
-  /// A review that seems long because the host stalled must not put off the next one for long.
+  /// Caps the pause after a review, which may only have seemed slow because the host stalled.
   private static let longestPause: Duration = .seconds(5)
 
   func isDue(at now: Instant) -> Bool { now >= next ?? now }
 
-  /// Leaves the thread four fifths of its time.
+  /// Schedules the next review so that reviews take at most a fifth of the kernel thread's time.
   mutating func reviewed(from start: Instant, to end: Instant) {
     next = max(start + Self.interval, end + min((end - start) * 4, Self.longestPause))
   }

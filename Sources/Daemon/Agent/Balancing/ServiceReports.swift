@@ -1,4 +1,4 @@
-// What the control socket says of virtual services, made of what the balancers believe and what the kernel has counted.
+// Builds the control socket's reports on virtual services from the balancers' state and the IPVS counters.
 
 import Balancing
 import Base
@@ -15,7 +15,7 @@ extension BalancedGroups {
   }
 }
 
-/// What the kernel has counted, by service.
+/// The IPVS counters, indexed by service.
 struct Counted {
   private let services: [ServiceTraffic: ServiceCounters]
 
@@ -23,7 +23,7 @@ struct Counted {
     services = Dictionary(counters.map { ($0.traffic, $0) }, uniquingKeysWith: { first, _ in first })
   }
 
-  /// How many connections each server has, of all addresses together.
+  /// Returns each server's open connections, summed over all addresses of the service.
   func open(_ service: ServiceSpecification) -> [Endpoint: Int] {
     var open: [Endpoint: Int] = [:]
     for traffic in service.traffic {
@@ -34,12 +34,12 @@ struct Counted {
     return open
   }
 
-  /// What went through a service; nil when the kernel does not have it.
+  /// Returns the traffic totals of a service, or nil if the service is not in the kernel.
   func total(_ service: ServiceSpecification) -> TrafficReport? {
     TrafficReport(service.traffic.compactMap { services[$0]?.total })
   }
 
-  /// What went to one of its servers.
+  /// Returns the traffic totals of one real server of a service.
   func total(_ service: ServiceSpecification, _ endpoint: Endpoint) -> TrafficReport? {
     let servers = service.traffic.flatMap { services[$0]?.servers ?? [] }
     return TrafficReport(servers.filter { $0.address == endpoint.address && $0.port == endpoint.port }.map(\.total))
@@ -57,7 +57,7 @@ extension ServiceTraffic {
 }
 
 extension TrafficReport {
-  /// The sum; nil of nothing.
+  /// Sums the counters. Returns nil if `parts` is empty.
   fileprivate init?(_ parts: [TrafficCounters]) {
     guard !parts.isEmpty else { return nil }
     func sum(_ part: (TrafficCounters) -> UInt64) -> UInt64 { parts.reduce(0) { $0 &+ part($1) } }
@@ -75,7 +75,7 @@ extension TrafficReport {
 extension ServicesReport {
   /// - Parameters:
   ///   - status: Which groups are reported on, and who holds them.
-  ///   - refusals: What the kernel does not have, and why.
+  ///   - refusals: The entries that the kernel refused to install, with the errors.
   init(
     _ status: StatusReport,
     _ services: BalancedGroups,
@@ -164,7 +164,7 @@ extension ServerReport {
 }
 
 extension ServerDrainReport {
-  /// One server of a report; nil when it is not in there.
+  /// Extracts one server from a report. Returns nil if the report does not contain the server.
   init?(_ report: ServicesReport, _ name: ServiceName, _ server: Endpoint) {
     let services = report.groups.first { $0.name == name.group }?.services
     guard let service = services?.first(where: { $0.name == name.service }),

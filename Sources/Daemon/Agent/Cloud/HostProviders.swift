@@ -1,5 +1,5 @@
-// The heartbeat loop's end of the providers: it tells the `ProviderService` who holds what, by watching the node's
-// effects. A cluster without providers pays one comparison for each.
+// Watches the node's effects on the heartbeat loop, and tells the `ProviderService` which groups this node holds. A
+// cluster without providers pays one comparison for each effect.
 
 import Base
 import Cloud
@@ -9,7 +9,7 @@ import Journal
 import NIOCore
 import Settings
 
-/// Has the cloud follow this node. Used on the heartbeat loop only.
+/// Keeps the cloud's placement of VIPs in step with the groups that this node holds. Used on the heartbeat loop only.
 final class HostProviders: HostService {
   /// Nil until a group has a provider.
   private var service: ProviderService?
@@ -25,18 +25,18 @@ final class HostProviders: HostService {
 
   func report(to snapshot: inout Snapshot) { snapshot.providers = service?.statuses ?? [:] }
 
-  /// Takes note of what the node wants done. The node is already as the whole turn has left it.
+  /// Passes an effect on to the provider service. The node's state already reflects all effects of the current batch.
   func follow(_ effect: Effect, for driver: NodeDriver) {
     if case .journal(.reconfigured) = effect { configure(for: driver) }
     guard let service else { return }
     switch effect {
-    // A master announces anew whenever neighbours may have learnt of another one, even of one that it has never heard.
+    // A master announces again whenever neighbours may have learnt of another master, even one that it never heard.
     case .announce(let group, _, true):
       service.noteMeeting(in: group)
       service.follow(group, role(in: group, driver))
     case .removeAddresses(let group, _, _): service.follow(group, role(in: group, driver))
     case .journal(.rivalSeen(let group, _)): service.noteMeeting(in: WireID(name: group))
-    // It may have been master while it was not heard, and have forgotten that.
+    // The peer may have been master while it was unreachable, and may no longer remember that.
     case .journal(.peerAlive), .journal(.peerRestarted): service.noteMeeting(in: nil)
     case .left: service.configure([:])
     default: break

@@ -22,7 +22,7 @@ final class ProviderService: Sendable {
     var interfaces: [String] { group.virtualAddresses.map(\.interface).uniqued() }
   }
 
-  /// What it needs of the agent. All are called on the service's loop.
+  /// The service's callbacks into the agent. All are called on the service's loop.
   struct Outlets: Sendable {
     let leaseEnd: @Sendable () -> Instant?
     let note: @Sendable (String, ProviderEvent) -> Void
@@ -33,7 +33,7 @@ final class ProviderService: Sendable {
 
   private struct Entry {
     var role: Role
-    /// What the outlets were last told.
+    /// The VIPs last reported as placed on this host by the cloud.
     var confirmed: [IPAddress] = []
     var isFailing: Bool = false
     var stage: ProviderStage?
@@ -66,7 +66,7 @@ final class ProviderService: Sendable {
 
   // MARK: What the election has done
 
-  /// Takes all groups with a provider that this node may hold.
+  /// Replaces the set of groups that have a provider and that this node may hold.
   func configure(_ roles: [WireID: Role]) {
     eventLoop.execute { [self] in
       for id in Set(entries.value.keys).union(roles.keys) { take(roles[id], in: id) }
@@ -76,7 +76,7 @@ final class ProviderService: Sendable {
   /// - Parameter role: Nil for a group that is gone or has no provider.
   func follow(_ id: WireID, _ role: Role?) { eventLoop.execute { [self] in take(role, in: id) } }
 
-  /// - Parameter group: Nil for all.
+  /// - Parameter group: The group that may have had another master meanwhile; nil for all groups.
   func noteMeeting(in group: WireID?) {
     eventLoop.execute { [self] in
       for id in group.map({ [$0] }) ?? Array(entries.value.keys) {
@@ -106,7 +106,7 @@ final class ProviderService: Sendable {
 
   // MARK: Runs
 
-  /// Even without a delay, the inputs that are queued come first, and are then looked at together.
+  /// Runs the scheduler after a delay. Even with a zero delay, queued inputs run first and are handled as one batch.
   private func advance(in delay: Duration) {
     work.value.timer?.cancel()
     work.value.timer = eventLoop.scheduleTask(in: TimeAmount(delay)) { [self] in
@@ -201,7 +201,7 @@ final class ProviderService: Sendable {
       entry.isFailing.toggle()
       outlets.tellNode(.providerFails(group: id, entry.isFailing))
     }
-    // The failure goes first, or a failback could slip in between the two.
+    // The failure is reported before the stage, or a failback could begin between the two reports.
     if reconciler.stage != entry.stage {
       entry.stage = reconciler.stage
       outlets.tellNode(.providerStage(group: id, entry.stage))

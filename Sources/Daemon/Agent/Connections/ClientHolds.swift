@@ -34,7 +34,7 @@ final class ClientHolds: HostService {
     }
   }
 
-  /// - Parameter time: Nil ends the hold.
+  /// - Parameter time: How long the filter applies to these VIPs; nil removes them from it.
   func hold(_ addresses: [VirtualAddress], for time: Duration?) {
     guard let filter else { return }
     kernel.perform { [purpose, journal] in

@@ -16,12 +16,12 @@ import Wire
 
 /// Resets the connections that a move has broken. Any thread may use it.
 final class ConnectionService: Sendable {
-  /// A question for the connections that keep a drain going.
+  /// A request to count the open connections that a drain still waits for.
   struct Census: Sendable {
     let addresses: [IPAddress]
     /// The addresses of the node that serves the VIPs now.
     let master: [IPAddress]
-    /// Called on the connections' thread; with nil when the kernel does not say.
+    /// Receives the count on the connections' thread, or nil if the kernel cannot list the connections.
     let answer: @Sendable (Int?) -> Void
   }
 
@@ -33,7 +33,7 @@ final class ConnectionService: Sendable {
     var datagrams: [[UInt8]] = []
     /// Whether the peers or the configuration may have changed.
     var hasChanged: Bool = false
-    /// Fulfilled when the last work is done.
+    /// Fulfilled when the thread has finished its work for the shutdown.
     var shutdown: EventLoopPromise<Void>?
     var isSignalled: Bool = false
   }
@@ -43,17 +43,17 @@ final class ConnectionService: Sendable {
   private let results = Mutex<ConnectionCounts>(ConnectionCounts())
   private let isRunning = Atomic<Bool>(false)
 
-  /// Room for the windows of many peers. Only a flood fills it.
+  /// The limit on queued datagrams. It fits the send windows of many peers, so only a flood reaches it.
   private static let mostDatagrams: Int = 1024
-  /// The longest that a stop waits for the last list to be acknowledged, and for the aborts.
+  /// How long a stopping agent waits for its last connection list to be acknowledged and its sockets to be aborted.
   private static let shutdownTimeout: Duration = .seconds(3)
-  /// How old the view of the node may be. The groups in force change without an event while the nodes' files differ.
+  /// How long the cached view of the node is used. While the nodes' files differ, the groups change without an event.
   private static let viewLifetime: Duration = .seconds(1)
 
-  /// How things stand.
+  /// The current connection statistics, for the status.
   var counts: ConnectionCounts { results.withLock { $0 } }
 
-  /// Takes note of what the node wants done, after that was asked of the kernel.
+  /// Passes an effect on to the tracker. Call it after the effect has been submitted to the kernel thread.
   func follow(_ effect: Effect) {
     switch effect {
     case .addAddresses(_, _, let addresses): post { $0.notices.append(.adding(addresses)) }
@@ -75,13 +75,13 @@ final class ConnectionService: Sendable {
     }
   }
 
-  /// Takes note that a peer has other keys.
+  /// Makes the tracker's thread reread the peers, because a peer's keys have changed.
   func noteChange() { post { $0.hasChanged = true } }
 
-  /// Takes note of the nodes that the kernel forwards to now, by VIP.
+  /// Tells the tracker to which draining nodes the kernel forwards each VIP's packets.
   func noteForwarding(_ nodes: [IPAddress: Set<WireID>]) { post { $0.notices.append(.forwarding(nodes)) } }
 
-  /// Takes note of whether a cloud is known to send these VIPs here.
+  /// Tells the tracker whether the cloud is known to route these VIPs to this host.
   func notePlacement(of addresses: [IPAddress], isConfirmed: Bool) {
     post { $0.notices.append(.placement(addresses, isConfirmed: isConfirmed)) }
   }
@@ -91,7 +91,7 @@ final class ConnectionService: Sendable {
     post { $0.censuses.append(census) }
   }
 
-  /// Takes a datagram that claims to be part of a list.
+  /// Queues an unverified datagram of a peer's connection list.
   func receive(_ datagram: UnsafeRawBufferPointer) {
     post { if $0.datagrams.count < Self.mostDatagrams { $0.datagrams.append(Array(datagram)) } }
   }
@@ -112,7 +112,7 @@ final class ConnectionService: Sendable {
     if !isStarted { journal.warn("out of threads or descriptors: connections are not reset until batond is restarted") }
   }
 
-  /// Sends the last list and aborts what was left behind. Waits for that, and is to be called when the node has left.
+  /// Sends the last connection list, aborts the remaining connections, and waits. Call it after the node has left.
   func finish(on loop: any EventLoop) {
     guard isRunning.exchange(false, ordering: .relaxed) else { return }
     let done: EventLoopPromise<Void> = loop.makePromise()
@@ -143,7 +143,7 @@ final class ConnectionService: Sendable {
       let counts: [Int?] = news.censuses.map { tracker.count($0.addresses, master: $0.master, host) }
       let deadline: Instant? = tracker.advance(host)
       if !tracker.isTickling { host.exemption.remove() }
-      // Only now, so that the list is under way before the drain can end.
+      // The counts are answered after `advance`, so that the connection list is sent before the drain can end.
       for (census, count) in zip(news.censuses, counts) { census.answer(count) }
       let resets: [String: ResetCount] = tracker.takeResets(at: shutdown != nil && tracker.isFinished ? nil : host.now)
       publish(resets, tracker.listed, drained: news.drained, journal)
@@ -172,7 +172,7 @@ final class ConnectionService: Sendable {
     drained: [String: UInt64],
     _ journal: JournalService
   ) {
-    // Changed outside of the lock, which the heartbeat loop takes for a status.
+    // The counts are merged outside the lock, because the heartbeat loop takes that lock for the status.
     var counts: ConnectionCounts = self.counts
     counts.listed = listed
     counts.resets.merge(resets, uniquingKeysWith: +)

@@ -7,7 +7,7 @@ import LinuxNetwork
 import Settings
 import System
 
-/// Derives the chores from what the node does. Pure.
+/// Derives the necessary conntrack corrections from the node's effects. Does no I/O.
 struct ConntrackAgenda: Sendable {
   private(set) var chores = ConntrackChores()
   private var held: Set<IPAddress> = []
@@ -24,7 +24,7 @@ struct ConntrackAgenda: Sendable {
       }
     case .removeAddresses(let group, _, let addresses):
       for address in addresses.lazy.map(\.address) {
-        // Already now, because at the return the first segments would be faster than the pass.
+        // TCP window checks are relaxed as soon as the VIP leaves, since after its return that would come too late.
         if held.remove(address) != nil { chores.loosens = true }
         if awaited[group]?.insert(address) == nil { chores.moves[address] = .left }
       }
@@ -42,15 +42,16 @@ struct ConntrackAgenda: Sendable {
   mutating func takeChores() -> ConntrackChores { exchange(&chores, with: ConntrackChores()) }
 }
 
-/// What one pass through the conntrack table is to do.
+/// The corrections to make in one pass through the conntrack table.
 struct ConntrackChores: Equatable, Sendable {
   enum Move: Sendable {
     case arrived, left
   }
 
-  /// NAT is decided by a flow's first packet, and a UDP flow from a fixed port never begins again.
+  /// The VIPs that arrived or left. Their UDP entries must go, because NAT is decided by a flow's first packet and a
+  /// flow from a fixed port never restarts.
   var moves: [IPAddress: Move] = [:]
-  /// Whether forwarded connections may advance through another host, beyond the window that this one knows.
+  /// Whether to relax TCP window tracking, because forwarded connections may advance through another host.
   var loosens: Bool = false
 
   var isEmpty: Bool { moves.isEmpty && !loosens }
@@ -60,7 +61,7 @@ struct ConntrackChores: Equatable, Sendable {
     loosens = loosens || later.loosens
   }
 
-  /// Blocks for as long as the table takes to read.
+  /// Corrects the conntrack table. Blocks for as long as reading the table takes.
   func carryOut(_ settings: ClusterSettings) throws(SystemError) {
     awaitLocalRoute()
     let vips: [VirtualAddress] = settings.groups.flatMap(\.virtualAddresses)
@@ -79,7 +80,7 @@ struct ConntrackChores: Equatable, Sendable {
     var stale: [ConntrackEntry] = found.filter { $0.kind == .udp }
     let targets = Set<IPAddress>(stale.filter(\.isDestinationTranslated).map(\.replySource))
     if !targets.isEmpty {
-      // A flow to another host still works, and conntrackd would repeat its deletion on the new master.
+      // Flows NATed to another host are kept: they still work, and conntrackd would delete them on the new master too.
       let homes: [String] = present.filter { settings.node.boundAddresses.contains($0.address) }.map(\.interface)
       let links = try ContainerLinks(except: Set<String>(vips.map(\.interface) + homes))
       let local: Set<IPAddress> = targets.filter(links.leadsToThisHost)
@@ -94,7 +95,8 @@ struct ConntrackChores: Equatable, Sendable {
       && ![entry.source, entry.destination, entry.replySource, entry.replyDestination].contains(where: own.contains)
   }
 
-  /// An IPv6 address becomes local a moment after it was added. Until then, a flow would get the same wrong entry again.
+  /// Waits up to 100 ms until new IPv6 VIPs have their local routes. Before that, a deleted flow would get the same
+  /// wrong conntrack entry again.
   private func awaitLocalRoute() {
     let limit: Instant = BootClock.now + .milliseconds(100)
     for (address, move) in moves where move == .arrived && address.family == .v6 && !address.isLinkLocal {

@@ -17,30 +17,31 @@ final class ConntrackUpkeep: HostService, Sendable {
     var settings: ClusterSettings?
     var agenda = ConntrackAgenda()
     var isScheduled: Bool = false
-    /// Whether the shield has been asked for since the last pass was scheduled.
+    /// Whether the filter for invalid segments has been requested since the last pass was scheduled.
     var isShieldDue: Bool = false
     var hasWarned: Bool = false
   }
 
-  /// Drops the segments that conntrack finds invalid. They would bypass NAT, and whoever got them would send a reset.
+  /// A filter that drops segments which conntrack finds invalid. They would bypass NAT and provoke a reset.
   private struct Shield {
     var filter: ResetFilter?
-    /// Counts up, so that a pass that began before a hiccup does not take away the shield of that hiccup.
+    /// How often the filter was enabled, so that a pass that began before a hiccup does not disable that hiccup's
+    /// filter.
     var raisings: UInt64 = 0
     var isUp: Bool = false
   }
 
   private let state = Mutex<State>(State())
   private let shield = Mutex<Shield>(Shield())
-  /// What is due, now that the kernel has made the changes that caused it.
+  /// The corrections that can run, because the kernel has made the address changes that require them.
   private let ready = BatchQueue<(chores: ConntrackChores, raisings: UInt64)>()
   private let thread = NIOThreadPool(numberOfThreads: 1)
   private let kernel: Kernel
   private let journal: JournalService
 
-  /// How long a pass leaves the processor to the move.
+  /// How long the correction of conntrack entries is delayed, so that moving the VIPs gets the CPU first.
   private static let delay: TimeAmount = .milliseconds(5)
-  /// When the shield ends by itself.
+  /// The timeout after which the kernel stops dropping invalid segments by itself.
   private static let longestShield: Duration = .seconds(10)
   private static let shutdownTimeout: TimeAmount = .seconds(3)
 
@@ -50,7 +51,7 @@ final class ConntrackUpkeep: HostService, Sendable {
 
   func configure(_ settings: ClusterSettings) { state.withLock { $0.settings = settings } }
 
-  /// Takes note of what the node wants done, after that was asked of the kernel.
+  /// Schedules the conntrack corrections for an effect. Call it after the effect was submitted to the kernel thread.
   func follow(_ effect: Effect, on loop: any EventLoop) {
     let (schedules, shields): (Bool, Bool) = state.withLock { (state: inout State) in
       state.agenda.follow(effect)
@@ -59,12 +60,12 @@ final class ConntrackUpkeep: HostService, Sendable {
       if case .keepSockets(_, true) = effect { shields = !exchange(&state.isShieldDue, with: true) }
       return (!exchange(&state.isScheduled, with: true), shields)
     }
-    // On the kernel's thread, so that it stands before the VIPs are back.
+    // The filter is enabled on the kernel thread, so that it is in place before the VIPs are added again.
     if shields { kernel.perform { [self] in raiseShield() } }
     if schedules { loop.scheduleTask(in: Self.delay) { [self] in schedulePass() } }
   }
 
-  /// Waits for what is left to do, and is to be called when the node has left.
+  /// Waits for the pending conntrack corrections. Call it after the node has left.
   func finish(on loop: any EventLoop) {
     let done: EventLoopPromise<Void> = loop.makePromise()
     let timer: Scheduled<Void> = loop.scheduleTask(in: Self.shutdownTimeout) { done.succeed() }
@@ -87,7 +88,7 @@ final class ConntrackUpkeep: HostService, Sendable {
   }
 
   private func raiseShield() {
-    // A director sees only one direction of some connections, so all their segments are invalid.
+    // An IPVS director gets no filter: it sees one direction of some connections, so all their segments are invalid.
     guard Conntrack.isInUse, let settings = state.withLock({ $0.settings }),
       settings.ownGroups.allSatisfy(\.services.isEmpty)
     else { return }
@@ -124,7 +125,7 @@ final class ConntrackUpkeep: HostService, Sendable {
     shield.withLock { (shield: inout Shield) in
       guard shield.isUp, shield.raisings == raisings else { return }
       shield.isUp = false
-      // Where that fails, it expires.
+      // An error can be ignored, because the filter's entries expire by themselves.
       try? shield.filter?.release(ResetFilter.everyAddress)
     }
   }

@@ -1,4 +1,4 @@
-// What the `ConnectionTracker` wants done, done on Linux.
+// Carries out the `ConnectionTracker`'s requests with Linux system calls.
 
 import Base
 import Connections
@@ -10,7 +10,7 @@ import Settings
 import System
 import Wire
 
-/// The tracker's host. Used on the connections' thread only.
+/// The Linux implementation of `ConnectionHost`. Used on the connections' thread only.
 final class KernelConnections: ConnectionHost {
   private let node: NodeView
   private let kernel: Kernel
@@ -19,9 +19,9 @@ final class KernelConnections: ConnectionHost {
   private var plan = ResetPlan()
   /// Nil before the first `refresh`.
   private(set) var codec: ListCodec?
-  /// Where each peer is, on each path.
+  /// Each peer's addresses, one for each heartbeat path.
   private var peers: [WireID: [IPAddress]] = [:]
-  /// Opened when first needed, and kept: to close a packet socket takes tens of milliseconds.
+  /// Opened on first use and kept open, because closing a packet socket takes tens of milliseconds.
   private var listener: ConflictListener?
   private var sockets: SocketTable?
   private let translations = LocalTranslations()
@@ -29,7 +29,7 @@ final class KernelConnections: ConnectionHost {
   private var generator = KernelRandomness()
   private var warnings: Set<String> = []
 
-  /// How often another host is asked for a VIP, since a frame may be lost, and how long it has to answer each time.
+  /// How many ARP or neighbour queries are sent for a VIP, since a frame may be lost. Each waits for `answerTime`.
   private static let questions: Int = 2
   private static let answerTime: Duration = .milliseconds(15)
   private static let mostWarnings: Int = 32
@@ -79,7 +79,7 @@ final class KernelConnections: ConnectionHost {
       found =
         try sockets?.connections(of: addresses, withClients: followsMove, withHandshakes: scope == .draining) ?? []
     } catch {
-      // An answer that was cut short would be in the way of the next.
+      // The netlink socket is reopened, because the rest of an interrupted dump would corrupt the next reply.
       sockets = nil
       warn("\(error): connections are not reset after a move; run `modprobe tcp_diag`")
       return nil
@@ -105,7 +105,7 @@ final class KernelConnections: ConnectionHost {
   func answeredElsewhere(_ addresses: [IPAddress]) -> Set<IPAddress> {
     do throws(SystemError) {
       if listener == nil { listener = try ConflictListener() }
-      // What came too late for the last question.
+      // Discard late replies to the previous query.
       _ = listener?.wait(atMost: 0)
       try listener?.listen(for: addresses)
     } catch {
@@ -116,17 +116,17 @@ final class KernelConnections: ConnectionHost {
     var heard: Set<ConflictListener.Binding> = []
     for _ in 0..<Self.questions {
       kernel.ask(about: addresses.compactMap { plan.targets[$0]?.address }, on: [])
-      // The time to answer begins when the question has left, which a busy kernel thread delays.
+      // The timeout starts only once the query has been sent, which a busy kernel thread delays.
       node.awaitKernel(kernel)
       let end: Instant = now + Self.answerTime
       repeat {
         heard.formUnion(listener?.wait(atMost: Int32(max((end - now).nanoseconds, 0) / 1_000_000) + 1) ?? [])
       } while now < end
     }
-    // What has arrived while this thread had no processor.
+    // Collect the replies that arrived while this thread was descheduled.
     heard.formUnion(listener?.wait(atMost: 0) ?? [])
     guard !heard.isEmpty else { return [] }
-    // Another interface of this host may answer. A virtual MAC address is the rival's as well.
+    // Replies from this host's own interfaces are ignored, except from a virtual MAC, which a rival master uses too.
     let virtual: [HardwareAddress] = (facts?.settings.groups ?? []).compactMap(\.delivery.virtualMAC).flatMap {
       [$0.address(for: .v4), $0.address(for: .v6)]
     }
@@ -141,8 +141,9 @@ final class KernelConnections: ConnectionHost {
     do throws(SystemError) {
       if sockets == nil { sockets = try SocketTable() }
       outcomes += zip(plain, sockets?.destroy(plain) ?? [])
-      // A socket's entry would outlive it by days. Should the VIP return with a client that has reconnected from its
-      // old port, a firewall would drop that client's segments as invalid, and no reset would reach it.
+      // An aborted socket's conntrack entry would outlive it by days. If the VIP returned with a client that had
+      // reconnected from its old port, a firewall would drop that client's segments as invalid, and no reset would
+      // reach it.
       let closed: [LocalConnection] = outcomes.filter { $0.0.kind == .service && $0.1 == nil }.map(\.0)
       if !closed.isEmpty, Conntrack.isInUse, var table = try? Conntrack() { _ = table.delete(closed) }
       if !entries.isEmpty {
@@ -171,7 +172,7 @@ final class KernelConnections: ConnectionHost {
     do throws(SystemError) {
       let socket = try TickleSocket(target.address)
       let causes: [Errno] = flows.compactMap { socket.send(tickle, for: $0) }
-      // The gate drops them too, once the group has left.
+      // EPERM points to a firewall only while this node holds the group. Afterwards, the gate drops tickles too.
       if let cause = causes.first(where: { $0.code == EPERM }),
         [.here, .hereUnverified].contains(holders(of: [target.group])[target.group])
       {
@@ -193,7 +194,7 @@ final class KernelConnections: ConnectionHost {
     let keys: KeyRing = facts.keys.ring(for: peer.id, among: facts.peers)
     let datagram: [UInt8] = codec.encode(message, to: peer, keys: keys, using: &generator)
     for (index, (socket, address)) in paths.enumerated() where path.map({ $0 % paths.count == index }) ?? true {
-      // Lost datagrams are sent again, and the heartbeats report a path that fails.
+      // Errors are ignored, because lost datagrams are retransmitted and the heartbeats report a failing path.
       _ = socket.send(datagram, to: SocketName(address, port: facts.settings.port), isConfirmed: false)
     }
   }

@@ -9,19 +9,19 @@ import System
 
 /// NATed connections that end on this host. Used on the connections' thread only.
 final class LocalTranslations {
-  /// The interfaces of VIPs, and the node's own addresses: other nodes are there too.
+  /// The VIPs' interfaces and the node's own addresses. Their links lead to other nodes, not to local containers.
   var shared: (interfaces: Set<String>, addresses: [IPAddress]) = ([], [])
   private var watch: TranslationWatch?
   private var last: (addresses: Set<IPAddress>, time: Instant, found: [LocalConnection])?
-  /// Whether the targets that were seen lately are on this host, and when that was begun to be noted.
+  /// A cache of whether each NAT target is on this host, and when the cache was last cleared.
   private var verdicts: (since: Instant, isLocal: [IPAddress: Bool]) = (BootClock.now, [:])
-  /// Whether the last reading followed a connection's start, so that it may have come before the end of the handshake.
+  /// Whether the table was last read just after a connection began, so that its handshake may have been incomplete.
   private var isHandshakePending: Bool = false
 
-  /// For how long a reading that found something, and a verdict, are used.
+  /// How long a non-empty list of connections, and the cache of local NAT targets, stay valid.
   private static let lifetime: Duration = .seconds(10)
 
-  /// The connections, as of the last start of one.
+  /// Returns the NATed connections, from a cache unless a new one has begun or the cache has expired.
   func routine(of addresses: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
     guard Conntrack.isInUse else {
       stopWatching()
@@ -44,14 +44,14 @@ final class LocalTranslations {
     return found
   }
 
-  /// The connections as they are now.
+  /// Reads the NATed connections of these VIPs from the conntrack table, bypassing the cache.
   func current(of addresses: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
     guard Conntrack.isInUse else { return [] }
     var table = try Conntrack()
     return try local(table.translations(of: addresses))
   }
 
-  /// Spares the kernel the events until the next routine list.
+  /// Unsubscribes from conntrack events until the next call of `routine`, which saves the kernel work.
   func stopWatching() {
     watch = nil
     last = nil

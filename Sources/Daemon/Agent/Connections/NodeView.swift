@@ -8,21 +8,21 @@ import NIOCore
 import Settings
 import Wire
 
-/// The node, for a thread that may block.
+/// Access to the node's state for a thread that may block.
 struct NodeView: Sendable {
-  /// What seldom changes.
+  /// The parts of the node's state that seldom change.
   struct Facts: Sendable {
     let settings: ClusterSettings
     let bootID: UInt64
     let peers: [PeerSession]
     let keys: KeyChoice
-    /// One for each path.
+    /// The heartbeat socket of each path.
     let sockets: [HeartbeatSocket]
   }
 
   private let node: NIOLoopBound<(driver: NodeDriver, transport: HeartbeatTransport)>
 
-  /// So many groups are looked at in one task.
+  /// The most groups that one task on the heartbeat loop examines.
   private static let groupsAtOnce: Int = 64
 
   /// To be called on the heartbeat loop.
@@ -30,7 +30,7 @@ struct NodeView: Sendable {
     node = NIOLoopBound((driver, transport), eventLoop: driver.eventLoop)
   }
 
-  /// Nil when the loop has ended.
+  /// Fetches the facts from the heartbeat loop. Nil if that loop has shut down.
   var facts: Facts? {
     try? node.eventLoop.submit { [node] in
       let (driver, transport) = node.value
@@ -58,7 +58,7 @@ struct NodeView: Sendable {
     return holders
   }
 
-  /// Waits until the kernel's thread has done what was asked of it so far, or for a second.
+  /// Waits up to a second for the kernel thread to finish the jobs submitted so far.
   func awaitKernel(_ kernel: Kernel) {
     let done: EventLoopPromise<Void> = node.eventLoop.makePromise()
     let timer: Scheduled<Void> = node.eventLoop.scheduleTask(in: .seconds(1)) { done.succeed() }

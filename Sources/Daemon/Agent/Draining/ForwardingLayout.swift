@@ -3,9 +3,9 @@
 import Base
 import LinuxNetwork
 
-/// How packets from those interfaces get to the old master. It is settled when the forwarding begins.
+/// How packets that arrive on the host's other interfaces reach the old master. It is fixed when forwarding begins.
 struct ForwardingLayout: Sendable {
-  /// By the interface of the group that passes their packets on.
+  /// The additional ingress interfaces, keyed by the VIP interface through which their packets are forwarded.
   private var inlets: [String: [ForwardingPlan.Inlet]] = [:]
   private var sideLinks: [ForwardingPlan.Link] = []
   /// The networks with VIPs on which the old master has not answered.
@@ -13,11 +13,12 @@ struct ForwardingLayout: Sendable {
 
   init() {}
 
-  /// - Parameter shared: The interfaces with VIPs of any group, where clients are whatever the interface's kind.
+  /// - Parameter shared: The interfaces with VIPs of any group. They are assumed to have clients, whatever their kind.
   init(_ plan: ForwardingPlan, _ links: EthernetLinks, shared: Set<String>, answers: TransitCheck.Answers) {
     guard let first = plan.links.first else { return }
     let known: [HardwareAddress] = plan.links.flatMap(\.hops)
-    // Only the newest drain has answered, and a frame that skipped a chain's order could loop.
+    // Packets are forwarded on other networks only if a single node drains: only the newest draining node has answered
+    // there, and a frame that skipped part of a chain of drains could loop.
     let hasOneHop: Bool = plan.links.allSatisfy { $0.hops.count == 1 }
     for interface in links.interfaces {
       let name: String = interface.names[0]

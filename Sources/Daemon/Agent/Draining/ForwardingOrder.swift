@@ -1,4 +1,4 @@
-// From what the election wants forwarded to what the kernel is asked for.
+// Translates the election's request to forward to draining nodes into a forwarding plan for the kernel.
 
 import Base
 import Election
@@ -13,7 +13,7 @@ struct ForwardingOrder: Sendable {
   let isFresh: Bool
   /// The VIPs whose connections on this host must not be forwarded.
   let kept: Set<IPAddress>
-  /// What has to be answered first.
+  /// The reachability checks that must pass before forwarding begins.
   let checks: [HopCheck]
   let transits: [TransitCheck]
   /// The interfaces with VIPs of any group.
@@ -23,7 +23,7 @@ struct ForwardingOrder: Sendable {
 
   /// The kernel stops forwarding after this time, unless an agent renews it.
   static let lifetime: Duration = .seconds(30)
-  /// A node is asked for so many VIPs of each family.
+  /// The most VIPs of each address family that a `HopCheck` queries.
   private static let mostAsked: Int = 2
 
   /// - Parameters:
@@ -56,7 +56,7 @@ struct ForwardingOrder: Sendable {
         )
       )
       for address in addresses { nodes[address] = Set(hops.map { WireID(name: $0.node) }) }
-      // The kernel refuses an interface that has no port.
+      // The check is skipped on an interface that cannot be pinged on, since the kernel refuses to forward there.
       guard forwarding.isFresh, let port = ports[interface] else { continue }
       checks += hops.compactMap { Self.check($0, on: interface, port, for: addresses, settings) }
       // The first hop is the node that offers the group, and only that one answers.

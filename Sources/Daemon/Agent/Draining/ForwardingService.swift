@@ -1,5 +1,5 @@
-// Forwards to draining nodes, on a thread of its own that only a host with `drain` has. To ask a node and to list
-// sockets takes time, which neither a heartbeat nor another group's move may wait for.
+// Forwards packets to draining nodes. Checking a node and listing sockets are slow, and must not delay a heartbeat or
+// another group's move, so they run on a separate thread, which only a host with `drain` starts.
 
 import Base
 import Connections
@@ -18,7 +18,7 @@ final class ForwardingService: Sendable {
     let layout: ForwardingLayout
     let driver: NIOLoopBound<NodeDriver>
     var renewedAt: Instant
-    /// Whether the node has been told that it failed.
+    /// Whether the node has been told that this forwarding failed.
     var isLost: Bool = false
   }
 
@@ -27,7 +27,7 @@ final class ForwardingService: Sendable {
     var tables: DrainForwarding?
     var running: [WireID: Running] = [:]
     var isWatching: Bool = false
-    /// Many groups move at once, and one answer serves for all.
+    /// Cached results of reachability checks, so that one check serves all groups that move together.
     var verdicts: [HopCheck.Target: (answers: Bool, time: Instant)] = [:]
     var transits: [TransitCheck.Target: (answers: TransitCheck.Answers?, time: Instant)] = [:]
   }
@@ -52,7 +52,7 @@ final class ForwardingService: Sendable {
 
   // MARK: What is asked for
 
-  /// Has the kernel load its modules, so that the first move does not wait for that, and warns if it cannot forward.
+  /// Makes the kernel load its modules before the first move needs them, and warns if the kernel cannot forward.
   func rehearse(cluster: String) {
     perform { [self] state in
       do throws(DrainForwardingError) {
@@ -67,7 +67,7 @@ final class ForwardingService: Sendable {
     }
   }
 
-  /// Forwards like this from now on. The answer is an input of the node.
+  /// Installs or updates a group's forwarding. The result reaches the node as the input `forwardingChanged`.
   func forward(_ order: ForwardingOrder, operation: UInt64, for driver: NIOLoopBound<NodeDriver>) {
     perform { [self] state in
       var failure: String?
@@ -101,12 +101,12 @@ final class ForwardingService: Sendable {
     }
   }
 
-  /// Calls back, on some thread, when all is done that has been asked for.
+  /// Calls the completion, on any thread, once all forwarding changes requested so far are done.
   func whenSettled(_ completion: @escaping @Sendable () -> Void) {
     if isUsed.load(ordering: .relaxed) { perform { _ in completion() } } else { completion() }
   }
 
-  /// Waits for the last changes, or for a second. To be called when the node has left.
+  /// Waits up to a second for pending forwarding changes. Call it after the node has left.
   func finish(on loop: any EventLoop) {
     let done: EventLoopPromise<Void> = loop.makePromise()
     let timer: Scheduled<Void> = loop.scheduleTask(in: .seconds(1)) { done.succeed() }
@@ -166,7 +166,7 @@ final class ForwardingService: Sendable {
     return layout
   }
 
-  /// Where the old master has answered. Throws unless it has on each interface of the group.
+  /// Returns the interfaces on which the old master answered. Throws if it is silent on an interface of the group.
   private func checkTransit(_ order: ForwardingOrder, _ links: EthernetLinks, _ state: inout State) throws
     -> TransitCheck.Answers
   {
@@ -182,13 +182,13 @@ final class ForwardingService: Sendable {
     return all
   }
 
-  /// All that this host has, also what a firewall translates or is only half open.
+  /// Returns this host's connections to these addresses, including NATed and half-open ones.
   private static func connections(of addresses: Set<IPAddress>) throws(SystemError) -> ConnectionList {
     guard !addresses.isEmpty else { return [:] }
     var sockets = try SocketTable()
     var found: [LocalConnection] = try sockets.connections(of: addresses, withClients: false, withHandshakes: true)
     if Conntrack.isInUse, var table = try? Conntrack() {
-      // Where that fails, the connections' thread has warned of it.
+      // An error is ignored, because the connections' thread already warns of it.
       found += (try? table.translations(of: addresses))?.map(\.connection) ?? []
     }
     return found.served
@@ -213,7 +213,7 @@ final class ForwardingService: Sendable {
     running.driver.execute { $0.handle(.forwardingLost(group: group, cause: cause)) }
   }
 
-  /// Renews a table when that is due; why it does not forward any more, if so.
+  /// Renews the forwarding table when that is due. Returns why it has stopped forwarding, or nil if it works.
   private func fault(of running: inout Running, _ tables: DrainForwarding) -> String? {
     switch tables.state(of: running.order.plan.group) {
     case .full: return "more than \(DrainForwarding.capacity) new connections arrived during the drain"

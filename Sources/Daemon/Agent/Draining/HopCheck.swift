@@ -9,7 +9,7 @@ import Glibc
 import LinuxNetwork
 import System
 
-/// The question to one node on one link.
+/// A check that one node is reachable at its MAC address on one link.
 struct HopCheck: Sendable {
   struct Target: Hashable {
     let hardwareAddress: HardwareAddress
@@ -23,7 +23,7 @@ struct HopCheck: Sendable {
   /// Addresses that the node may answer for.
   let addresses: [IPAddress]
 
-  /// How long to wait after each attempt. A node that is there answers the first within a millisecond.
+  /// The timeout of each attempt. A reachable node answers the first attempt within a millisecond.
   private static let waits: [Duration] = [10, 20, 40, 80, 150].map { .milliseconds($0) }
 
   var target: Target { Target(hardwareAddress: hardwareAddress, interface: port.index) }
@@ -47,12 +47,12 @@ struct HopCheck: Sendable {
   func isAnswered(by reply: PingFrame.Reply, on index: Int32, token: UInt64) -> Bool {
     switch reply {
     case .resolved(let station): index == port.index && station.hardwareAddress == hardwareAddress
-    // It may come from a virtual MAC address, or by another link.
+    // Only the token is compared, because an echo reply may come from a virtual MAC address or over another link.
     case .echoed(_, let echoed): echoed == token
     }
   }
 
-  /// Asks, and waits for an answer.
+  /// Sends the queries, and returns whether the node answered in time.
   func run(_ kernel: Kernel) throws(SystemError) -> Bool {
     let socket = try PingSocket()
     defer { if !SideThread.start({ socket.close() }) { socket.close() } }

@@ -1,4 +1,4 @@
-// The effects of a drain, but for those on the gate: which thread does each, and how its answer comes back.
+// Dispatches the effects of a drain, except those on the gate, to their threads, and returns the results to the node.
 
 import Base
 import Election
@@ -15,14 +15,14 @@ final class HostDrains: HostService {
   private let kernel: Kernel
   private let connections: ConnectionService
   private let journal: JournalService
-  /// The addresses that are here for a drain.
+  /// The VIPs that remain on this host only for a drain.
   private var draining: Set<VirtualAddress> = []
-  /// The groups whose connections live on here without the addresses, because a hiccup may yet be ridden through.
+  /// The groups whose sockets stay open without their VIPs, because the VIPs may return after a hiccup.
   private var awaited: Set<String> = []
   private var links: [Int32: Link] = [:]
-  /// The interfaces of the groups that drain or did: a reload does not end a drain.
+  /// The interfaces of all groups that are or were configured to drain, since a reload does not end a drain.
   private var interfaces: Set<String> = []
-  /// What the node was told last.
+  /// The MAC addresses last reported to the node, by interface.
   private var hardwareAddresses: [String: HardwareAddress] = [:]
 
   init(_ kernel: Kernel, _ connections: ConnectionService, _ journal: JournalService) {
@@ -36,7 +36,7 @@ final class HostDrains: HostService {
   /// Records the initial interfaces, and removes any forwarding left by an earlier incarnation.
   func start(on host: OpenedHost, for driver: NodeDriver) {
     links = Dictionary(host.links)
-    // On the kernel's thread, since the node takes no group before that has answered.
+    // This runs on the kernel thread, because the node takes no group before that thread has answered it.
     if driver.settings.isGated {
       kernel.perform { [cluster = driver.settings.cluster] in try? DrainForwarding(cluster: cluster).removeAll() }
     }
@@ -77,15 +77,15 @@ final class HostDrains: HostService {
     guard case .handoverBegan(let name, _, _) = event, let group = driver.settings(of: WireID(name: name)),
       group.delivery.link?.drain != nil
     else { return }
-    // The successor runs this hook first.
+    // The successor runs its `before-promote` hook before it probes, so the responder waits that much longer.
     responder.answer(for: group.virtualAddresses.map(\.address), after: group.hooks[.beforePromote]?.timeout ?? .zero)
   }
 
-  /// Keeps addresses for their open connections. The answer is an input of the node.
+  /// Keeps VIPs on this host for their open connections. The result reaches the node as an input.
   func begin(_ addresses: [VirtualAddress], _ request: (group: WireID, operation: UInt64), for driver: NodeDriver) {
     draining.formUnion(addresses)
     kernel.setDraining(draining) { [forwarder, bound = driver.bound] failure in
-      // The successor relies on the chain that this node has just asked for.
+      // The answer waits for the forwarder, because the successor relies on this node's forwarding to earlier masters.
       forwarder.whenSettled {
         bound.execute {
           $0.handle(.addressesChanged(group: request.group, operation: request.operation, failure: failure))
@@ -94,14 +94,14 @@ final class HostDrains: HostService {
     }
   }
 
-  /// To be called before addresses are added, and after they were removed.
+  /// Clears the draining mark of these VIPs. Call it before adding them, and after removing them.
   func end(_ addresses: [VirtualAddress]) {
     guard !draining.isEmpty, !draining.isDisjoint(with: addresses) else { return }
     draining.subtract(addresses)
     kernel.setDraining(draining) { [journal] failure in if let failure { journal.warn(failure) } }
   }
 
-  /// Counts the connections that are left. The answer is an input of the node.
+  /// Counts the connections that are still open. The count reaches the node as an input.
   func count(_ addresses: [VirtualAddress], _ request: (group: WireID, operation: UInt64), for driver: NodeDriver) {
     let master: [IPAddress] = driver.status(of: request.group)?.master.map { driver.settings.nodes[$0].addresses } ?? []
     let census = ConnectionService.Census(addresses: addresses.map(\.address), master: master) {
@@ -113,12 +113,12 @@ final class HostDrains: HostService {
 
   // MARK: The successor
 
-  /// Takes whether this node waits for a group to come back to its connections.
+  /// Records whether this node keeps a group's sockets open because the group may return after a hiccup.
   func keepSockets(of group: String, _ isOn: Bool) {
     if isOn { awaited.insert(group) } else { awaited.remove(group) }
   }
 
-  /// Has the kernel forward to draining nodes. The answer is an input of the node.
+  /// Makes the kernel forward to draining nodes. The result reaches the node as an input.
   func forward(
     _ forwarding: Forwarding,
     _ request: (group: WireID, operation: UInt64),
@@ -136,7 +136,7 @@ final class HostDrains: HostService {
       id: request.group,
       settings: driver.settings,
       ports: ports,
-      // Any other sockets are leftovers.
+      // In all other cases, this host's sockets on the VIPs are stale.
       hasConnections: isAwaited || driver.holds(request.group) || !draining.isDisjoint(with: forwarding.addresses),
       responders: Set(responders.map { driver.settings.nodes[$0.node].name })
     )

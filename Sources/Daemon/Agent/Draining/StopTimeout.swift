@@ -1,4 +1,4 @@
-// A unit's `TimeoutStopSec` cannot know the drain times in the configuration, so a stopping agent asks for them.
+// A unit's `TimeoutStopSec` cannot know the configured drain times, so a stopping agent asks systemd for more time.
 
 import Base
 import NIOCore
@@ -25,7 +25,7 @@ struct StopTimeout: Sendable {
     follow(deadline)
   }
 
-  /// The deadline moves when a drain begins late, or anew after the group was taken back.
+  /// Checks every second whether the stop deadline has moved, as it does when a drain starts late or restarts.
   private func follow(_ granted: Instant) {
     driver.eventLoop.scheduleTask(in: .seconds(1)) {
       guard let deadline = driver.value.stopDeadline else { return }

@@ -18,15 +18,15 @@ struct TransitCheck: Sendable {
   }
 
   let target: Target
-  /// Why the node cannot be forwarded to, should it not answer.
+  /// The error message to report if the node does not answer.
   let failure: String
   private let source: HardwareAddress
-  /// One of each family, since a filter may know only one.
+  /// One VIP of each address family, since an anti-spoofing filter may apply to only one family.
   private let vips: [IPAddress]
 
-  /// How long to wait after each attempt. The first may come before the node listens.
+  /// The timeout of each attempt. The first probe may arrive before the old master listens.
   private static let waits: [Duration] = [3, 10, 20, 40, 80, 120, 200].map { .milliseconds($0) }
-  /// How much later than the answer on the link those from other networks may come.
+  /// How long to wait for answers from other networks after the answer on the VIP's link.
   private static let grace: Duration = .milliseconds(3)
 
   init(node: String, at mac: HardwareAddress, on interface: String, _ port: PingExchange.Port, vips all: [IPAddress]) {
@@ -37,13 +37,13 @@ struct TransitCheck: Sendable {
     failure = "packets with a client's source address do not reach \(node) on \(interface), as behind anti-spoofing"
   }
 
-  /// Nil if the node does not answer on the link.
+  /// Sends the probes and returns the answers. Returns nil if the node does not answer on the VIP's link.
   func run(_ kernel: Kernel, _ links: EthernetLinks) throws(SystemError) -> Answers? {
     let socket = try TransitSocket()
     // The handover does not wait for the socket to close.
     defer { SideThread.start { withExtendedLifetime(socket) { _ = socket.read(within: Self.grace) } } }
     guard let answers = ask(alsoOn: [], socket, kernel, links) else { return nil }
-    // Only now, because the node is known to listen and a network without it gives no sign.
+    // Other networks are probed only once the node is known to listen, so that silence there means that it is absent.
     let others: [EthernetLinks.Interface] = links.interfaces.filter { $0.index != target.interface }
     return others.isEmpty ? answers : ask(alsoOn: others, socket, kernel, links) ?? answers
   }

@@ -17,18 +17,18 @@ final class TransitResponder: Sendable {
 
   private let kernel: Kernel
   private let journal: JournalService
-  /// Not the forwarder's, which may itself be waiting for the peer's answer.
+  /// A thread separate from the forwarder's, which may itself be waiting for the peer's answer.
   private let thread = NIOThreadPool(numberOfThreads: 1)
   private let state = Mutex(State())
 
-  /// Earlier versions do not answer.
+  /// The first version of Baton that answers transit probes.
   static let leastVersion = Version(0, 3, 0)
-  /// Longer than an offer stays open, apart from hooks.
+  /// How long probes are answered. This exceeds the time that a handover offer stays open, not counting hooks.
   private static let offerTime: Duration = .seconds(3)
 
   init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
 
-  /// Answers for these VIPs from now on.
+  /// Starts answering transit probes for these VIPs.
   ///
   /// - Parameter delay: The longest that the successor may take before it asks.
   func answer(for vips: [IPAddress], after delay: Duration) {
@@ -65,7 +65,7 @@ final class TransitResponder: Sendable {
 
   private func isOffered(_ vip: IPAddress) -> Bool { state.withLock { $0.offered[vip] != nil } }
 
-  /// Forgets the offers that are over, and says whether any is left.
+  /// Removes the expired offers, and returns whether any remain.
   private func expireOffers() -> Bool {
     let now: Instant = BootClock.now
     return state.withLock { (state: inout State) -> Bool in
