@@ -8,7 +8,7 @@ import System
 /// An accepted connection, which is closed with this value. Used on the responder's thread only.
 final class HealthClient {
   let port: UInt16
-  /// When it is closed at the latest.
+  /// When the connection is closed at the latest.
   let deadline: Instant
   private let socket: OwnedDescriptor
   private var isAnswered: Bool = false
@@ -18,10 +18,10 @@ final class HealthClient {
 
   private static let timeout: Duration = .seconds(5)
   private static let longestRequest: Int = 16 << 10
-  /// Without a body, it answers GET and HEAD alike.
+  /// The HTTP response. It has no body, so it suits both GET and HEAD.
   private static let answer: [UInt8] = Array("HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".utf8)
 
-  /// Takes the next connection that waits.
+  /// Accepts the next pending connection.
   init(from listener: HealthSocket, at now: Instant) throws(Errno) {
     let number: Int32 = accept(listener.descriptor, nil, nil)
     guard number >= 0 else { throw .current }
@@ -31,8 +31,8 @@ final class HealthClient {
     deadline = now + Self.timeout
   }
 
-  /// Discards what has arrived, and answers. Returns whether the connection stays: to close it before the client does
-  /// would reset it if more of the request follows.
+  /// Discards the received bytes and sends the response. Returns whether to keep the connection open, since closing it
+  /// before the client does would reset it if more of the request follows.
   func serve() -> Bool {
     let count: Int = recv(descriptor, nil, Self.longestRequest, Int32(MSG_TRUNC | MSG_DONTWAIT))
     guard count > 0 else { return count < 0 && errno == EAGAIN }
@@ -49,7 +49,7 @@ final class HealthClient {
     shutdown(descriptor, Int32(SHUT_WR))
   }
 
-  /// Has the closing reset the connection, so that the kernel does not go on sending an answer that is no longer true.
+  /// Makes `close` send a reset, so that the kernel does not keep retransmitting a response that is no longer true.
   func abort() {
     var option = linger(l_onoff: 1, l_linger: 0)
     setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &option, socklen_t(MemoryLayout<linger>.size))

@@ -17,15 +17,15 @@ struct HealthPortError: Error, Hashable, CustomStringConvertible {
   }
 }
 
-/// The sockets that a configuration needs on this node. They are bound before it comes into force, since that can fail.
+/// The health port sockets of a configuration. They are bound before it is applied, since binding can fail.
 struct BoundHealthPorts: Sendable {
   private(set) var sockets: [WireID: HealthSocket] = [:]
-  /// Nil until there have been ports.
+  /// Nil until a health port has been configured.
   private(set) var responder: HealthResponder?
 
   init() {}
 
-  /// - Parameter former: Those in force, which are used again.
+  /// - Parameter former: The sockets of the running configuration, which are reused.
   init(_ settings: ClusterSettings, after former: BoundHealthPorts = BoundHealthPorts()) throws(HealthPortError) {
     do throws(SystemError) {
       for group in settings.ownGroups {
@@ -48,7 +48,7 @@ final class HealthPorts: HostService {
   private var bound = BoundHealthPorts()
   /// The sockets that should listen.
   private var open: [UInt16: HealthSocket] = [:]
-  /// Why some of them do not.
+  /// The error of each port on which `listen` failed.
   private var problems: [UInt16: SystemError] = [:]
   private var nextRepair = Instant(nanoseconds: .min)
 
@@ -56,15 +56,15 @@ final class HealthPorts: HostService {
 
   init(_ journal: JournalService) { self.journal = journal }
 
-  /// Takes a configuration that is about to come into force, before the gate stops guarding the ports that it lacks.
+  /// Closes the ports that a new configuration removes. Call it before the gate stops guarding those ports.
   func configure(_ new: BoundHealthPorts) {
     bound = new
     let kept = Set<UInt16>(new.sockets.values.map(\.port))
     change(to: open.filter { kept.contains($0.key) })
   }
 
-  /// To be called when the node has decided and before anything of that is done. So a port is closed before a successor
-  /// hears of the release, and before a new lease opens the gate for another group.
+  /// Opens the ports of held groups and closes the others. Call it before carrying out the node's effects, so that a
+  /// port closes before a successor hears of the release, and before a new lease opens the gate for another group.
   func follow(_ driver: NodeDriver) {
     guard !bound.sockets.isEmpty else { return }
     var held: [UInt16: HealthSocket] = [:]

@@ -6,19 +6,19 @@ import Glibc
 import Synchronization
 import System
 
-/// Answers on the sockets that it is given. Any thread may use it.
+/// Answers HTTP health checks on the listening sockets passed to `serve`. Any thread may use it.
 final class HealthResponder: Sendable {
   private let sockets = Mutex<[HealthSocket]>([])
   private let doorbell: OwnedDescriptor
 
   /// When more connections are open, the oldest one is answered and closed: idle clients cannot keep a balancer out.
   static let mostClients: Int = 64
-  /// So many are accepted on one port before the others are served again.
+  /// The most connections accepted on one port before the other ports are served again.
   private static let acceptedAtOnce: Int = 16
 
   private static let running = Mutex<HealthResponder?>(nil)
 
-  /// The one of this process. The first call starts its thread, which lives as long as the agent.
+  /// Returns the process's only responder. The first call starts its thread, which lives as long as the agent.
   static func shared() throws(SystemError) -> HealthResponder {
     if let responder: HealthResponder = running.withLock({ $0 }) { return responder }
     let responder: HealthResponder = try start()
@@ -37,7 +37,7 @@ final class HealthResponder: Sendable {
 
   private init(doorbell: Int32) { self.doorbell = OwnedDescriptor(owning: doorbell) }
 
-  /// Answers on these from now on, and resets the connections to all others.
+  /// Replaces the set of listening sockets, and resets the connections to all other ports.
   func serve(_ listening: [HealthSocket]) {
     sockets.withLock { $0 = listening }
     eventfd_write(doorbell.number, 1)
@@ -76,7 +76,7 @@ final class HealthResponder: Sendable {
       do throws(Errno) {
         clients.append(try HealthClient(from: socket, at: now))
       } catch {
-        // Without descriptors, or after `ss --kill`, the socket stays readable.
+        // Sleep to avoid spinning: the socket stays readable when descriptors run out, or after `ss --kill`.
         if error.code != EAGAIN, error.code != ECONNABORTED { usleep(20_000) }
         return
       }

@@ -31,8 +31,8 @@ final class HealthSocket: Sendable {
     }
   }
 
-  /// With SO_REUSEADDR, others could bind the port while this socket does not listen. So it is set only to get past
-  /// closed connections in TIME_WAIT.
+  /// Binds the port, with SO_REUSEADDR only if connections in TIME_WAIT require it. With that option set, other
+  /// programs could bind the port while this socket is not listening.
   private static func reserve(_ port: UInt16) throws(Errno) -> OwnedDescriptor {
     let any: IPAddress = hasIPv6 ? IPAddress(v6: 0) : IPAddress(v4: 0)
     do throws(Errno) { return try bound(to: any, port: port, isShared: false) } catch {
@@ -54,13 +54,13 @@ final class HealthSocket: Sendable {
     setSocketOption(descriptor, level: SOL_SOCKET, SO_REUSEADDR, to: isShared ? 1 : 0)
   }
 
-  /// Has the kernel accept connections, unless it does already. Returns why it does not.
+  /// Starts listening, unless the socket already does. Returns the error, or nil on success.
   func listen() -> SystemError? {
     Self.share(descriptor, true)
     return Glibc.listen(descriptor, Self.backlog) == 0 ? nil : .last("listen on the health port \(port)")
   }
 
-  /// Has the kernel refuse connections, and reset those that were not taken yet.
+  /// Stops listening, so that the kernel refuses new connections and resets those not yet accepted.
   func refuse() {
     shutdown(descriptor, Int32(SHUT_RD))
     Self.share(descriptor, false)

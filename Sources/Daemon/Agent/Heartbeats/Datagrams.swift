@@ -1,4 +1,4 @@
-// Reading past NIO, which reads no socket for as long as some timer is due, and makes a buffer for each datagram.
+// Reads datagrams directly, because NIO reads no socket while a timer is due, and allocates a buffer per datagram.
 
 import Base
 import CLinux
@@ -6,13 +6,13 @@ import Glibc
 import NIOCore
 import System
 
-/// So many datagrams are read before timers get their turn.
+/// The most datagrams that are read before timers get their turn.
 private let datagramsAtOnce = 256
 
-/// Hands on the datagrams that have arrived, each cut to a size in bytes, with its sender. A socket that is flooded
-/// does not keep the timers waiting, though.
+/// Passes each pending datagram, truncated to `size` bytes, and its sender to `receive`. Stops after a fixed number, so
+/// that a flooded socket does not delay the timers.
 ///
-/// - Returns: How many there were.
+/// - Returns: The number of datagrams read.
 func readDatagrams(
   from socket: Int32,
   upTo size: Int,
@@ -35,24 +35,24 @@ func readDatagrams(
   }
 }
 
-/// How much comes in on a socket: a bucket that leaks 8,000 datagrams a second. Pure.
+/// Detects a flood on a socket with a leaky bucket that drains 8,000 datagrams a second. Does no I/O.
 struct RateMeter {
   private var level = 0
   private var since = Instant(nanoseconds: 0)
 
-  /// The time in which one datagram leaks.
+  /// The time in which one datagram drains from the bucket.
   private static let spacing = Duration.microseconds(125)
-  /// More than the heartbeat of a thousand groups has.
+  /// The largest burst that is not a flood. It exceeds the datagrams of one heartbeat for a thousand groups.
   private static let burst = 64
 
-  /// Whether more comes in than peers send.
+  /// Whether datagrams arrive faster than peers would send them.
   var isFlood: Bool { level > Self.burst }
 
-  /// Takes how many datagrams were read.
+  /// Records that `count` datagrams were read.
   mutating func note(_ count: Int, at now: Instant) {
     let leaked = Int((now - since).nanoseconds / Self.spacing.nanoseconds)
     since = since + Self.spacing * leaked
-    // However long a flood was, it is forgotten within milliseconds.
+    // The level is capped, so that even a long flood is forgotten within milliseconds.
     level = min(max(level - leaked, 0) + count, 2 * Self.burst)
   }
 }
@@ -66,31 +66,31 @@ final class PendingDatagramReader: ChannelDuplexHandler {
   private let readPending: () -> Int
   private let clock: () -> Instant
   private var rate = RateMeter()
-  /// How many readings in a row have left something behind.
+  /// The number of consecutive reads that hit the limit before the socket was empty.
   private var incompleteReads = 0
 
   /// How long a datagram may wait in a flood: the shortest time between two challenges.
   private static let pause = TimeAmount.milliseconds(1)
 
-  /// - Parameter readPending: Hands on what has arrived, and says how many datagrams that was.
+  /// - Parameter readPending: Reads and handles the pending datagrams, and returns their number.
   init(clock: @escaping () -> Instant = { BootClock.now }, readPending: @escaping () -> Int) {
     (self.clock, self.readPending) = (clock, readPending)
   }
 
   func channelReadComplete(context: ChannelHandlerContext) { take(readPending(), besides: 1) }
 
-  /// NIO asks here whether it is to watch the socket again.
+  /// NIO calls this to resume watching the socket. During a flood, the socket is polled with a timer instead.
   func read(context: ChannelHandlerContext) {
     guard rate.isFlood, incompleteReads == 0 else { return context.read() }
     context.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
-      // The descriptor of a socket that was closed may be another's by now.
+      // If the socket was closed meanwhile, its descriptor number may have been reused.
       guard context.channel.isActive else { return }
       take(readPending())
       read(context: context)
     }
   }
 
-  /// An ICMP answer for a host that is down is no reason to stop listening.
+  /// Ignores errors, since an ICMP error about a host that is down is no reason to stop listening.
   func errorCaught(context: ChannelHandlerContext, error: any Error) {}
 
   private func take(_ count: Int, besides first: Int = 0) {

@@ -1,9 +1,9 @@
-// A program for the kernel (classic BPF, packet(7) and the kernel's Documentation/networking/filter.rst) that looks at
-// each datagram for a heartbeat socket. What is no heartbeat to this node takes no room in the socket's queue and does
-// not wake the agent, however much of it comes.
+// A classic BPF filter for the heartbeat socket (packet(7) and the kernel's Documentation/networking/filter.rst).
+// Datagrams that are not for this node take no room in the socket's queue and do not wake the agent, however many
+// arrive.
 //
-// One in sixteen of those gets through all the same: its cause is counted, and an operator who looks for a wrong
-// cluster name finds it.
+// One in sixteen of them is let through, so that the agent can count why they are refused, and an operator can spot a
+// wrong cluster name.
 
 import Base
 import CLinux
@@ -11,16 +11,16 @@ import Heartbeats
 import Settings
 import Wire
 
-/// Drops what is not for a node.
+/// A socket filter that drops datagrams which are not addressed to this node.
 struct HeartbeatFilter {
   let program: [sock_filter]
 
-  /// What stands before the datagram as the filter sees it: the header of UDP (RFC 768).
+  /// The size of the UDP header (RFC 768), which precedes the payload that the filter inspects.
   private static let headerSize = 8
-  /// The bits of a random number that must all be 0 for a worthless datagram to get through.
+  /// An unwanted datagram is let through as a sample if these bits of a random number are all 0.
   private static let sample: UInt32 = 15
 
-  /// - Parameter clusters: Whose nodes are to get their heartbeats.
+  /// - Parameter clusters: The clusters whose heartbeats the filter accepts.
   init(_ clusters: [ClusterSettings]) {
     // Drop datagrams that are too short to inspect.
     let length = [
@@ -42,7 +42,7 @@ struct HeartbeatFilter {
     program = isLongEnough + lists + length + Self.worthless + heartbeats + Self.worthless
   }
 
-  /// Accepts a datagram that has all these marks, and goes on with anything else.
+  /// Returns BPF instructions that accept a datagram with all these marks, and fall through for any other.
   private static func accepting(_ marks: [HeartbeatMark]) -> [sock_filter] {
     // Three instructions for each mark, and one that accepts.
     let end = 3 * marks.count + 1
@@ -56,7 +56,7 @@ struct HeartbeatFilter {
     return checks + [instruction(BPF_RET | BPF_K, .max)]
   }
 
-  /// Drops a datagram, but for a few.
+  /// BPF instructions that drop a datagram, except for a random one in sixteen.
   private static let worthless = [
     load(BPF_W | BPF_ABS, UInt32(bitPattern: SKF_AD_OFF + SKF_AD_RANDOM)),
     jump(BPF_JSET, sample, otherwise: 1),
@@ -64,7 +64,7 @@ struct HeartbeatFilter {
     instruction(BPF_RET | BPF_K, .max),
   ]
 
-  /// - Parameter skipping: How many instructions a comparison that holds skips.
+  /// - Parameter skipping: How many instructions to skip if the comparison is true.
   private static func instruction(_ code: Int32, _ value: UInt32, skipping: UInt8 = 0) -> sock_filter {
     sock_filter(code: UInt16(code), jt: skipping, jf: 0, k: value)
   }
@@ -73,7 +73,7 @@ struct HeartbeatFilter {
     instruction(BPF_LD | what, offset)
   }
 
-  /// Goes on with the next instruction if the comparison holds, and skips so many if not.
+  /// Returns a BPF jump that falls through if the comparison is true, and skips `otherwise` instructions if not.
   private static func jump(_ comparison: Int32, _ value: UInt32, otherwise: UInt8) -> sock_filter {
     sock_filter(code: UInt16(BPF_JMP | comparison | BPF_K), jt: 0, jf: otherwise, k: value)
   }

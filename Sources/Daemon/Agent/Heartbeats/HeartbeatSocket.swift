@@ -1,8 +1,8 @@
 // One end of a path: a UDP socket that is bound to one of this node's addresses, so that a heartbeat of the n-th path
 // leaves from the n-th address, whatever the routing table would prefer.
 //
-// NIO watches it, but does not write: its datagram channels close for good at the first failed write, and writes fail
-// whenever a cable is out or a firewall says no. Here a failed write is a lost heartbeat, which is what it is.
+// NIO is used only for reading. Its datagram channels close for good at the first failed write, and writes fail
+// whenever a cable is out or a firewall refuses them. Here a failed write is only a lost heartbeat.
 
 import Base
 import CLinux
@@ -18,13 +18,13 @@ struct HeartbeatSocket: Sendable {
 
   /// Room for thousands of heartbeats: an agent that was away for a moment, or is flooded, loses none of its peers'.
   private static let receiveBuffer: Int32 = 2 << 20
-  /// More than any heartbeat has.
+  /// The read buffer's size in bytes, which exceeds any heartbeat.
   private static let largestDatagram = 2048
 
   /// Binds a socket to an endpoint that may appear on the host only later (ip(7), IP_FREEBIND), with the precedence of
   /// network control (RFC 4594, CS6).
   ///
-  /// - Throws: When another agent has it, for example.
+  /// - Throws: If binding fails, for example because another agent uses the endpoint.
   init(_ endpoint: Endpoint, _ filter: HeartbeatFilter) throws(SystemError) {
     address = endpoint.address
     do throws(Errno) {
@@ -49,15 +49,15 @@ struct HeartbeatSocket: Sendable {
     for option in isV4 ? [IP_FREEBIND] : [IPV6_FREEBIND, IPV6_V6ONLY] {
       setSocketOption(socket.number, level: Int32(isV4 ? IPPROTO_IP : IPPROTO_IPV6), option, to: 1)
     }
-    // A router may cut what is too long for the next link, rather than drop it.
+    // The DF bit is cleared, so that a router fragments an oversized heartbeat instead of dropping it.
     if isV4 { setSocketOption(socket.number, level: Int32(IPPROTO_IP), IP_MTU_DISCOVER, to: IP_PMTUDISC_DONT) }
     return socket
   }
 
-  /// Looks at what comes in by another filter from now on.
+  /// Replaces the socket's BPF filter.
   func attach(_ filter: HeartbeatFilter) { filter.program.attach(to: descriptor) }
 
-  /// For an agent that does not begin after all.
+  /// Closes the socket. Used only when the agent fails to start.
   func close() { Glibc.close(descriptor) }
 
   /// Sends a datagram.
@@ -65,7 +65,7 @@ struct HeartbeatSocket: Sendable {
   /// - Parameter isConfirmed: Whether the peer is known to hear us, so that the kernel may keep its neighbour entry
   ///   without asking (send(2), MSG_CONFIRM): under heavy loss its few ARP probes fail together, and a link that still
   ///   carries half of the heartbeats would fall silent for seconds.
-  /// - Returns: Why the host did not let it go; nil when it did.
+  /// - Returns: The error if sending failed, or nil on success.
   func send(_ datagram: [UInt8], to peer: SocketName, isConfirmed: Bool) -> Errno? {
     let flags = Int32(MSG_NOSIGNAL) | (isConfirmed ? Int32(MSG_CONFIRM) : 0)
     func send(over socket: Int32) -> Errno? {
@@ -73,8 +73,8 @@ struct HeartbeatSocket: Sendable {
     }
     let cause = send(over: descriptor)
     guard cause?.code == EAGAIN else { return cause }
-    // The buffer is full of what waits for hosts that are switched off: a witness has many peers, and no right to a
-    // large buffer. Another socket has its own, and peers do not look at the port that a heartbeat comes from.
+    // The send buffer is full of datagrams for hosts that are down: a witness has many peers, and may not enlarge the
+    // buffer. A spare socket has its own buffer, and peers ignore a heartbeat's source port.
     do throws(Errno) {
       let spare = try Self.open(address.family)
       try SocketName(address).use(spare.number, bind)
@@ -94,11 +94,11 @@ struct HeartbeatSocket: Sendable {
 
   // MARK: Receiving
 
-  /// Hands on each datagram, for ever. NIO gets a duplicate, so that the number to send with stays ours; should it ever
-  /// give the duplicate up over a read error, it gets a new one.
+  /// Passes each incoming datagram to `receive`, for ever. NIO gets a duplicate descriptor, so that the original stays
+  /// valid for sending. If NIO closes the duplicate after a read error, it gets a new one.
   func listen(on loop: any EventLoop, _ receive: @escaping @Sendable (UnsafeRawBufferPointer) -> Void) {
     DatagramBootstrap(group: loop)
-      // It says that something has come. The rest of that is read here, without a buffer for each.
+      // NIO reads only the first datagram. `PendingDatagramReader` reads the rest without allocating for each.
       .channelOption(.maxMessagesPerRead, value: 1)
       .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.largestDatagram))
       .channelInitializer { channel in
@@ -114,7 +114,7 @@ struct HeartbeatSocket: Sendable {
       .whenComplete { _ in loop.scheduleTask(in: .milliseconds(100)) { listen(on: loop, receive) } }
   }
 
-  /// Reads what has arrived: the node is to have it before its timer speaks. How many datagrams that was.
+  /// Reads the pending datagrams, so that the node sees them before its timer fires. Returns their number.
   @discardableResult
   func readPending(_ receive: (UnsafeRawBufferPointer) -> Void) -> Int {
     readDatagrams(from: descriptor, upTo: Self.largestDatagram) { datagram, _ in receive(datagram) }

@@ -9,9 +9,9 @@ import System
 import Wire
 
 protocol HeartbeatReceiver: AnyObject {
-  /// Whether a datagram is refused by its header, whose MAC has not been verified.
+  /// Whether a datagram can be rejected by its header alone, before its authentication code is verified.
   func refuses(_ header: HeartbeatHeader) -> Bool
-  /// Takes an authentic heartbeat.
+  /// Handles an authenticated heartbeat.
   func receive(_ heartbeat: Heartbeat)
 }
 
@@ -25,24 +25,24 @@ final class HeartbeatTransport {
   }
 
   private let eventLoop: any EventLoop
-  /// The sockets, if other clusters use them as well.
+  /// The sockets shared with a witness's other clusters; nil if this cluster has its own.
   private let shared: SharedSockets?
   private let cluster: UInt64
   private var paths: [Path]
   private var codec: HeartbeatCodec
   private var refused: [HeartbeatCodec.Refusal: UInt64] = [:]
-  /// Takes the datagrams of connection lists, which come in on the same sockets; nil for a witness.
+  /// Receives the datagrams of connection lists, which arrive on the heartbeat sockets; nil for a witness.
   var connections: ConnectionService?
 
-  /// The keys, and which of them signs for whom.
+  /// The keys, and which one signs the heartbeats to each peer.
   private(set) var keys: KeyChoice
-  /// One for each path. Any thread may send over them.
+  /// The socket of each heartbeat path. Any thread may send on them.
   var sockets: [HeartbeatSocket] { paths.map(\.socket) }
 
   /// Binds a socket to each of this node's addresses; they may still be missing from the host.
   ///
   /// - Parameter shared: Sockets that several clusters of this process use.
-  /// - Throws: When an address cannot be bound to, as while another agent has it.
+  /// - Throws: If an address cannot be bound, for example because another agent uses it.
   init(
     _ settings: ClusterSettings,
     _ keys: KeyRing,
@@ -73,7 +73,7 @@ final class HeartbeatTransport {
     reconfigure(settings, keys)
   }
 
-  /// Learns where the peers are, and the keys.
+  /// Updates the peers' addresses and the keys.
   func reconfigure(_ settings: ClusterSettings, _ keys: KeyRing) {
     codec.keys = keys
     self.keys = KeyChoice(keys, nodes: settings.nodes.map { WireID(name: $0.name) })
@@ -87,7 +87,7 @@ final class HeartbeatTransport {
 
   // MARK: Receiving
 
-  /// Begins to read.
+  /// Starts passing incoming heartbeats to the receiver.
   func listen(_ receiver: any HeartbeatReceiver) {
     let bound = NIOLoopBound((transport: self, receiver: receiver), eventLoop: eventLoop)
     for path in paths {
@@ -100,7 +100,7 @@ final class HeartbeatTransport {
     }
   }
 
-  /// Reads now what has arrived.
+  /// Reads the pending datagrams on all paths immediately, without waiting for NIO.
   func readPending(into receiver: any HeartbeatReceiver) {
     for path in paths {
       path.socket.readPending { datagram in
@@ -124,7 +124,7 @@ final class HeartbeatTransport {
     }
   }
 
-  /// How many datagrams were refused before the node looked at them, by the names that reports have for the causes.
+  /// The number of datagrams rejected before they reached the node, keyed by the cause's name in reports.
   var refusals: [String: UInt64] {
     var counts = ["dropped": paths.reduce(0) { $0 + UInt64($1.socket.dropped) }]
     for refusal in HeartbeatCodec.Refusal.allCases { counts["\(refusal)"] = refused[refusal, default: 0] }
@@ -133,7 +133,7 @@ final class HeartbeatTransport {
 
   // MARK: Sending
 
-  /// A heartbeat as it is sent, signed with a key that its receiver has.
+  /// Encodes a heartbeat, and signs it with a key that its receiver has.
   func encode(_ heartbeat: Heartbeat, among peers: [PeerSession]) -> [UInt8] {
     let sequence: UInt64? = heartbeat.flags.contains(.obituary) ? nil : heartbeat.sequence
     return HeartbeatCodec(keys: keys.ring(for: heartbeat.receiver, among: peers, sequence: sequence)).encode(
@@ -141,10 +141,10 @@ final class HeartbeatTransport {
     )
   }
 
-  /// Sends a heartbeat over the path that it names; whether it gets there is the network's business, and silence tells.
+  /// Sends a heartbeat over the path that it names. Delivery is not confirmed.
   ///
   /// - Parameter isConfirmed: Whether the peer is known to hear us.
-  /// - Returns: Why it did not leave this host; nil when it did.
+  /// - Returns: The error if sending failed, or nil otherwise.
   func send(_ heartbeat: Heartbeat, to peer: Int, among peers: [PeerSession], isConfirmed: Bool) -> Errno? {
     let path = Int(heartbeat.path)
     guard paths.indices.contains(path), paths[path].peers.indices.contains(peer),

@@ -1,5 +1,5 @@
-// The clusters of one witness most often have the same address and port of it. They share a socket, and each datagram
-// goes to the cluster that its header names.
+// A witness's clusters usually use the same address and port. They share a socket, and each datagram goes to the
+// cluster that its header names.
 
 import Base
 import Election
@@ -14,7 +14,7 @@ final class SharedSockets {
 
   private struct Line {
     let socket: HeartbeatSocket
-    /// By the clusters' identities on the wire.
+    /// The clusters that use this socket, by cluster ID.
     var members: [UInt64: ClusterSettings]
     var receivers: [UInt64: Receiver] = [:]
   }
@@ -24,9 +24,9 @@ final class SharedSockets {
 
   init(on eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
-  /// The socket that is bound to an endpoint, for one more cluster.
+  /// Returns the socket for an endpoint, binding it on first use, and adds the cluster to its filter.
   ///
-  /// - Throws: When the endpoint cannot be bound to, as while another agent has it.
+  /// - Throws: If the endpoint cannot be bound, for example because another agent uses it.
   func open(_ endpoint: Endpoint, for settings: ClusterSettings) throws(SystemError) -> HeartbeatSocket {
     if var line = lines[endpoint] {
       line.members[settings.clusterID] = settings
@@ -41,7 +41,7 @@ final class SharedSockets {
     return socket
   }
 
-  /// Hands on what comes in for a cluster.
+  /// Registers the receiver of a cluster's datagrams on an endpoint.
   func receive(_ endpoint: Endpoint, for cluster: UInt64, _ receiver: @escaping Receiver) {
     lines[endpoint]?.receivers[cluster] = receiver
   }

@@ -5,14 +5,14 @@ import Settings
 
 /// The hooks whose last run has failed. Pure.
 struct HookFailures {
-  /// The command that failed, by the name of the group.
+  /// The failed command of each hook, by group name.
   private var failed: [String: [Hook: HookCommand]] = [:]
 
   subscript(group: String) -> HookSet { HookSet((failed[group] ?? [:]).keys) }
 
-  /// Takes the end of a run.
+  /// Records the result of a hook's run.
   ///
-  /// - Returns: Whether that is news.
+  /// - Returns: Whether the group's set of failed hooks has changed.
   mutating func note(_ hook: Hook, _ command: HookCommand, of group: String, succeeded: Bool) -> Bool {
     let former: HookSet = self[group]
     failed[group, default: [:]][hook] = succeeded ? nil : command
@@ -22,7 +22,7 @@ struct HookFailures {
 
   /// Forgets the failures of commands that are no longer configured.
   ///
-  /// - Returns: The groups that have fewer now.
+  /// - Returns: The groups whose set of failed hooks has shrunk.
   mutating func keep(in groups: [GroupSettings]) -> [String] {
     let former: [String: [Hook: HookCommand]] = exchange(&failed, with: [:])
     for group in groups {

@@ -1,4 +1,4 @@
-// Programs of one group that run one after the other.
+// A queue of one group's hooks, which run one at a time.
 //
 // On overflow the oldest jobs are dropped: a hook that runs minutes late is useless, and the last has the true state.
 
@@ -13,7 +13,7 @@ struct HookJob: Sendable {
   let hook: Hook
   let command: HookCommand
   let message: HookMessage
-  /// The number by which the node waits for its answer; nil when it does not wait.
+  /// The ID of the operation that waits for this hook's result; nil if the node does not wait.
   let operation: UInt64?
   /// Called with the reason for a refusal, or with nil on success.
   let whenOver: (@Sendable (String?) -> Void)?
@@ -26,7 +26,7 @@ struct HookQueue {
     let since: Timestamp
     let command: RunningCommand
     let timer: Scheduled<Void>
-    /// Its time was up, which has been reported.
+    /// Whether the hook has timed out and the timeout has been reported.
     var isOverdue = false
   }
 
@@ -38,28 +38,28 @@ struct HookQueue {
 
   var isEmpty: Bool { running == nil && waiting.isEmpty }
 
-  /// Adds a job; the oldest one, if there is no room for it any more.
+  /// Appends a job. If the queue overflows, removes and returns the oldest job.
   mutating func add(_ job: HookJob) -> HookJob? {
     waiting.append(job)
     return waiting.count > Self.capacity ? waiting.removeFirst() : nil
   }
 
-  /// Takes the job whose turn it is; nil while another one runs.
+  /// Removes and returns the next job. Returns nil while another job runs.
   mutating func takeNext() -> HookJob? {
     running == nil && !waiting.isEmpty ? waiting.removeFirst() : nil
   }
 
-  /// Takes away the job with this number, if it has not had its turn.
+  /// Removes and returns the job of this operation, unless it has already started.
   mutating func remove(_ operation: UInt64) -> HookJob? {
     waiting.firstIndex { $0.operation == operation }.map { waiting.remove(at: $0) }
   }
 
-  /// Takes away the jobs of this hook that have not had their turn.
+  /// Removes and returns the waiting jobs of this hook.
   mutating func removeAll(of hook: Hook) -> [HookJob] {
     defer { waiting.removeAll { $0.hook == hook } }
     return waiting.filter { $0.hook == hook }
   }
 
-  /// Takes away all that have not had their turn.
+  /// Removes all waiting jobs. A running job is not affected.
   mutating func removeAll() { waiting.removeAll() }
 }

@@ -22,10 +22,10 @@ final class HookService: Sendable {
 
   private struct State {
     var settings: ClusterSettings?
-    /// The groups, and those of the configuration before, whose hooks may still have to be notified that they are gone.
+    /// The groups of the current and the previous configuration, since a removed group may still have hooks to run.
     var groups: [WireID: GroupSettings] = [:]
     var queues: [QueueName: HookQueue] = [:]
-    /// One for each kind of queue, so that no promotion waits for hooks that are notified.
+    /// A spawn queue for each kind of hook queue, so that a promotion never waits behind notification hooks.
     var lines: [Hook.Queue: SpawnQueue<QueueName>] = [:]
     /// How the last run of each hook went.
     var last: [String: [Hook: HookReport.Run]] = [:]
@@ -42,20 +42,20 @@ final class HookService: Sendable {
   private let state: NIOLoopBoundBox<State>
   private let note: @Sendable (HostEvent) -> Void
 
-  /// How long a departing agent waits for what is under way.
+  /// How long a stopping agent waits for running and queued hooks.
   static let shutdownTimeout: TimeAmount = .seconds(5)
-  /// How long one that is stopped can hold up the next: its grace, and a while for what the kernel does not let be
-  /// killed, such as a program on a disk that does not answer.
+  /// How long a stopped hook can delay the next: its grace period, plus a margin for a process in uninterruptible
+  /// sleep, such as on a hung disk.
   private static let hold: TimeAmount = .seconds(2)
 
-  /// - Parameter note: Takes what belongs in the journal.
+  /// - Parameter note: Receives the events for the journal.
   init(on eventLoop: any EventLoop, note: @escaping @Sendable (HostEvent) -> Void) {
     self.eventLoop = eventLoop
     self.note = note
     state = .makeBoxSendingValue(State(), eventLoop: eventLoop)
   }
 
-  /// Learns the groups and their hooks; what runs goes on.
+  /// Updates the groups and their hooks. Running hooks are not affected.
   func configure(_ settings: ClusterSettings) {
     eventLoop.execute { [self] in
       let known = state.value.settings?.groups ?? []
@@ -77,14 +77,14 @@ final class HookService: Sendable {
     eventLoop.execute { [state] in state.value.whenProgressed = whenProgressed }
   }
 
-  /// Reports the hooks of a group whose last run has failed, on this service's loop, whenever they are others.
+  /// Registers a callback, run on this service's loop, for changes in the set of a group's hooks whose last run failed.
   func watchFailures(_ whenFailed: @escaping @Sendable (WireID, HookSet) -> Void) {
     eventLoop.execute { [state] in state.value.whenFailed = whenFailed }
   }
 
   // MARK: What the node wants
 
-  /// Runs the hook that is notified of a change, when it is its turn.
+  /// Queues the notification hook for a group's state transition.
   func notify(_ group: WireID, _ transition: Transition) {
     guard let hook = transition.hook else { return }
     let time = Timestamp.now
@@ -93,7 +93,7 @@ final class HookService: Sendable {
     }
   }
 
-  /// Runs the hook that is notified of a server, when it is its turn.
+  /// Queues the hook for a real server that went up or down.
   func notify(_ event: ServiceEvent) {
     let (hook, server): (Hook, RealServer)
     switch event.change {
@@ -111,10 +111,10 @@ final class HookService: Sendable {
     }
   }
 
-  /// Runs a hook that is waited for, when it is its turn.
+  /// Queues a hook whose result the node waits for.
   ///
-  /// - Parameter whenOver: Called once, on this service's loop, when it has ended or its time is up: with the cause if
-  ///   it refuses, which is anything but success.
+  /// - Parameter whenOver: Called once, on this service's loop, when the hook ends or times out. It gets nil on
+  ///   success, and the cause otherwise.
   func run(
     _ hook: Hook,
     _ group: WireID,
@@ -153,8 +153,8 @@ final class HookService: Sendable {
     }
   }
 
-  /// Calls back when nothing is under way any more. What is, has a while to end, and is then stopped; what still waits
-  /// has its turn within that while.
+  /// Calls the completion once no hook is running or queued. After `shutdownTimeout`, running hooks are stopped and
+  /// queued ones are dropped.
   func close(completion: @escaping @Sendable () -> Void) {
     eventLoop.execute { [self] in
       state.value.whenIdle = completion
@@ -231,14 +231,14 @@ final class HookService: Sendable {
   }
 
   private func overdue(_ command: RunningCommand, in name: QueueName) {
-    // It may have ended when the timer could not be cancelled any more, or when this loop is late.
+    // The hook may have ended already, if the timer could not be cancelled in time or this loop is running late.
     guard let run = state.value.queues[name]?.running, run.command === command, !command.hasEnded else { return }
     state.value.queues[name]?.running?.isOverdue = true
     stop(command)
     finish(run.job, HookReport.Run(overdueAfter: run.job.command.timeout, since: run.since))
   }
 
-  /// Stops a hook, and leaves it behind if it does not end.
+  /// Stops a hook, and abandons its process if that does not exit in time.
   private func stop(_ command: RunningCommand) {
     command.stop()
     eventLoop.scheduleTask(in: Self.hold) { command.leave() }
@@ -257,7 +257,7 @@ final class HookService: Sendable {
     callIfIdle()
   }
 
-  /// - Parameter isCancelled: Whether its result was no longer needed, which says nothing of the hook.
+  /// - Parameter isCancelled: Whether the hook was stopped as no longer needed, which does not count as a failure.
   private func finish(_ job: HookJob, _ run: HookReport.Run, isCancelled: Bool = false) {
     report(run.succeeded || isCancelled ? .succeeded : .failed, of: job)
     let group: String = job.message.group
@@ -294,8 +294,8 @@ final class HookService: Sendable {
 
   // MARK: Reports
 
-  /// Hands over how the hooks of each group stand, by the group's name, on this service's loop. Groups without hooks
-  /// are left out.
+  /// Passes the status of each group's hooks, by group name, to the completion on this service's loop. Groups without
+  /// hooks are left out.
   func reports(_ completion: @escaping @Sendable ([String: [HookReport]]) -> Void) {
     eventLoop.execute { [self] in
       let groups = state.value.settings?.groups.filter { !$0.hooks.isEmpty } ?? []

@@ -8,7 +8,7 @@ import Settings
 import System
 
 extension HookReport.Run {
-  /// A run that has ended.
+  /// Creates the report of a hook's finished run.
   init(_ result: CommandResult, since: Timestamp) {
     let words =
       switch result.end {
@@ -44,7 +44,7 @@ extension HookMessage {
     term = transition.term
   }
 
-  /// What has become of a server of a virtual service.
+  /// Creates the message for a hook about a real server that went up or down.
   init(
     _ hook: Hook,
     of server: RealServer,

@@ -1,4 +1,4 @@
-// Passes the results of the programs' test on to the node, the journal and the status.
+// Tells the node, the journal and the status which of the configured programs cannot run.
 
 import Base
 import ConfigFile
@@ -13,7 +13,7 @@ import System
 /// Knows which programs cannot run on this host. Used on the heartbeat loop only.
 final class HostPrograms: HostService {
   private let journal: JournalService
-  /// Nil without programs.
+  /// Nil if no programs are configured.
   private var watch: ProgramWatch?
   private var faults: ProgramWatch.Faults = [:]
 
@@ -21,7 +21,7 @@ final class HostPrograms: HostService {
 
   func start(on host: OpenedHost, for driver: NodeDriver) {
     didConfigure(driver.settings, for: driver)
-    // Without the first result, this node might take a group from a working master. No heartbeat is due yet.
+    // Wait for the first test, or this node might take a group from a working master. No heartbeat is due yet.
     for _ in 0..<500 where watch != nil && watch?.faults == nil { usleep(1000) }
     update(driver)
   }

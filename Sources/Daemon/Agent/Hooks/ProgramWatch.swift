@@ -1,4 +1,4 @@
-// Has the helper test the configured programs again and again, on a thread of its own, since a disk may hang.
+// Periodically has the helper test whether the configured programs can run, on its own thread, since a disk may hang.
 
 import ConfigFile
 import Glibc
@@ -10,10 +10,10 @@ final class ProgramWatch: Sendable {
   typealias Faults = [NamedProgram: ProgramFault]
 
   private let latest = Mutex<Faults?>(nil)
-  /// Nil once cancelled.
+  /// The callback for changed faults; nil once the watch is cancelled.
   private let changed: Mutex<(@Sendable () -> Void)?>
 
-  /// Nil until the first round has ended.
+  /// The faults found by the latest round of tests; nil until the first round has ended.
   var faults: Faults? { latest.withLock { $0 } }
 
   /// - Parameter changed: Called on the watch's thread when `faults` has changed.

@@ -5,16 +5,16 @@ struct SpawnQueue<Name: Hashable> {
   private var waiting: ArraySlice<Name> = []
   private var starting: Set<Name> = []
 
-  /// How many are being started at a time.
+  /// The most hooks that may be spawning at the same time.
   static var width: Int { 8 }
 
   mutating func join(_ name: Name) { waiting.append(name) }
 
-  /// Whose turn it is; nil while enough others are starting.
+  /// Returns the next queue that may spawn a hook, or nil while the limit is reached.
   mutating func next() -> Name? { starting.count < Self.width ? waiting.popFirst() : nil }
 
   mutating func noteStarting(_ name: Name) { starting.insert(name) }
 
-  /// Makes room, whether the program runs now or never will.
+  /// Frees a spawn slot, whether the program has started or failed to start.
   mutating func leave(_ name: Name) { starting.remove(name) }
 }

@@ -14,12 +14,12 @@ struct EchoSurvey {
     let interface: String
   }
 
-  /// What is pinged there.
+  /// The addresses to ping for one peer on one interface.
   struct Target {
     let port: PingExchange.Port
     /// For each family with VIPs: a VIP that the peer serves, or else one of its own addresses.
     var addresses: [IPAddress] = []
-    /// The virtual MAC addresses of those VIPs, which belong to no one node.
+    /// The virtual MAC addresses of the pinged VIPs, which do not identify a particular node.
     var virtualMACs: [HardwareAddress] = []
   }
 
@@ -41,7 +41,7 @@ struct EchoSurvey {
   private var rounds: [PeerInterface: Round] = [:]
   private var lookedAt: Instant?
 
-  /// So many misses are no accident.
+  /// After this many consecutive rounds without an echo reply, the peer is reported as not answering pings.
   static let mostMisses: Int = 3
   /// How long a round lasts, which is also how soon a missed one is repeated.
   static let roundTime: Duration = .seconds(1)
@@ -57,7 +57,7 @@ struct EchoSurvey {
 
   func isDue(at now: Instant) -> Bool { lookedAt.map { now - $0 >= Self.roundTime } ?? true }
 
-  /// Has every peer pinged again soon, since this host has changed.
+  /// Makes the next round ping every peer, because this host's interfaces or configuration have changed.
   mutating func hurry() { for place in records.keys { records[place]?.askedAt = nil } }
 
   /// Ends the last round, and begins the next for the targets whose time has come.
@@ -79,12 +79,13 @@ struct EchoSurvey {
     return steps
   }
 
-  /// A warning ends soon after the operator has opened the firewall.
+  /// Returns the pause before a peer's next ping. It is short after misses, so that the warning clears soon after the
+  /// operator opens the firewall.
   private static func pause(after misses: Int) -> Duration {
     misses == 0 ? period : misses < mostMisses ? .zero : .seconds(5)
   }
 
-  /// Takes a reply that the exchange has seen already.
+  /// Handles an ARP, neighbour or echo reply, which `exchange` must already have processed.
   mutating func take(
     _ reply: PingFrame.Reply,
     on interface: Int32,

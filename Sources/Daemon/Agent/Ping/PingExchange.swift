@@ -11,14 +11,14 @@ import LinuxNetwork
 
 /// The pings that are under way, and the MAC addresses that they have shown to be those of nodes.
 struct PingExchange {
-  /// An interface to ask on.
+  /// A network interface from which pings are sent.
   struct Port: Hashable {
     let index: Int32
     let hardwareAddress: HardwareAddress
-    /// This host's own addresses on it.
+    /// This host's own addresses on the interface.
     let addresses: [IPAddress]
 
-    /// The own address that is nearest to another one.
+    /// Returns the interface's address that shares the longest prefix with the target, or nil if none has its family.
     func source(for target: IPAddress) -> PingFrame.Station? {
       addresses.filter { $0.family == target.family }.min { $0.number ^ target.number < $1.number ^ target.number }
         .map { PingFrame.Station($0, at: hardwareAddress) }
@@ -32,13 +32,13 @@ struct PingExchange {
     let virtualMAC: HardwareAddress?
     let port: Port
     let askedAt: Instant
-    /// As in `Effect.pingVIPs`.
+    /// An echo request sent since this time may answer the ping; see `Effect.pingVIPs`.
     let echoSince: Instant
     /// How long an echo usually takes.
     let roundTrip: Duration
   }
 
-  /// What is to be done.
+  /// An action for the caller: send a frame, or report an answer to the node.
   enum Step: Hashable {
     case send([UInt8], interface: Int32)
     case report(WireID, VIPAnswer)
@@ -56,7 +56,7 @@ struct PingExchange {
 
   /// The names of the other nodes, by their configured addresses.
   let peers: [IPAddress: String]
-  /// The questions whose VIP no node has answered for yet, with the unknown MAC addresses that have.
+  /// The pings whose VIP has not resolved to a node yet, with the unknown MAC addresses that answered for it.
   private var unresolved: [AddressOnLink: (question: Question, strangers: [HardwareAddress])] = [:]
   private var echoes: [Neighbour: SharedEchoes] = [:]
   /// The echo requests that are under way, by their tokens.
@@ -69,17 +69,17 @@ struct PingExchange {
 
   /// How long an answer is waited for.
   static let lifetime: Duration = .seconds(1)
-  /// Anybody on the link can make up MAC addresses.
+  /// The limit on unknown MAC addresses per VIP, since any host on the link can forge them.
   private static let mostStrangers: Int = 4
   private static let mostNodes: Int = 1024
   private static let probeSpacing: Duration = .milliseconds(4)
 
   init(peers: [IPAddress: String]) { self.peers = peers }
 
-  /// Whether any answer is missing.
+  /// Whether any ping still waits for a reply.
   var isWaiting: Bool { !unresolved.isEmpty || !requests.isEmpty }
 
-  /// Begins a ping; none where this host has no address to send from.
+  /// Starts a ping. Returns no steps if this host has no source address on the interface.
   mutating func ask(_ question: Question) -> [Step] {
     sweep(at: question.askedAt)
     let target: IPAddress = question.address.address
@@ -88,7 +88,7 @@ struct PingExchange {
     return [.send(PingFrame.resolution(of: target, from: source), interface: question.port.index)]
   }
 
-  /// Takes a reply that has arrived on an interface.
+  /// Handles an ARP, neighbour or echo reply that arrived on an interface.
   mutating func take(_ reply: PingFrame.Reply, on interface: Int32, at now: Instant) -> [Step] {
     switch reply {
     case .resolved(let station) where peers[station.address] != nil: return learn(station, on: interface, at: now)
@@ -143,7 +143,7 @@ struct PingExchange {
     }
   }
 
-  /// Takes that a node is at a MAC address, and goes on with the pings that have waited for that.
+  /// Records a peer's MAC address, and resumes the pings that waited for that address to be identified.
   private mutating func learn(_ station: PingFrame.Station, on interface: Int32, at now: Instant) -> [Step] {
     let neighbour = Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)
     guard let node = peers[station.address], nodes[neighbour] != node else { return [] }
@@ -159,7 +159,7 @@ struct PingExchange {
     .report(question.group, VIPAnswer(kind, on: question.address.interface, askedAt: question.askedAt, by: node))
   }
 
-  /// Forgets the questions that were not answered in time.
+  /// Discards the pings that have timed out.
   mutating func sweep(at now: Instant) {
     if let sweptAt, now - sweptAt < Self.lifetime { return }
     sweptAt = now

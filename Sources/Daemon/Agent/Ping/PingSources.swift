@@ -14,9 +14,9 @@ struct PingSources {
 
   private var reported: Set<Gap> = []
 
-  /// A warning for each gap that has not been reported, or was closed since.
+  /// Returns a warning for each interface and family that has lost or lacks a source address, unless already reported.
   ///
-  /// - Parameter down: Interfaces that are not judged now: they lose addresses with their carrier.
+  /// - Parameter down: The interfaces that are down. They are skipped, since they lose addresses with their carrier.
   mutating func review(_ settings: ClusterSettings, ports: [String: PingExchange.Port], down: Set<String>) -> [String] {
     var gaps: Set<Gap> = reported.filter { down.contains($0.interface) }
     var warnings: [String] = []
@@ -35,7 +35,7 @@ struct PingSources {
     return warnings
   }
 
-  /// One answer on each interface is enough, of either family.
+  /// Returns the group's interfaces that lack a source address. One address in any of the VIPs' families is enough.
   private static func gaps(of group: GroupSettings, _ ports: [String: PingExchange.Port]) -> [Gap] {
     let wanted: [Gap] = group.virtualAddresses.map { Gap(interface: $0.interface, family: $0.address.family) }.uniqued()
     return wanted.filter { gap in

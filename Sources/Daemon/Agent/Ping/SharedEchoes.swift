@@ -10,34 +10,34 @@ import Settings
 
 /// The echo requests to one MAC address, and the pings that wait for them.
 struct SharedEchoes {
-  /// What becomes of a ping.
+  /// How a ping is answered.
   enum Outcome: Equatable {
-    /// A recent echo answers it.
+    /// A recent echo reply from the same MAC address already answers the ping.
     case answered
-    /// It waits for echo requests to these addresses, in this order; for none if one is under way.
+    /// The caller must send echo requests to these addresses, in order. The list is empty if a request is outstanding.
     case send([IPAddress])
   }
 
   private struct Member {
-    /// The last ping, and whether it still waits for an echo.
+    /// The latest ping of this VIP.
     var question: PingExchange.Question
     var isWaiting = false
-    /// When the last request to this VIP was sent that was answered.
+    /// The send time of the latest answered echo request to this VIP.
     var echoedAt: Instant?
     /// Whether the host has answered for another VIP and not for this one.
     var isSilent = false
   }
 
   private var members: [IPAddress: Member] = [:]
-  /// When the last request was sent that was answered.
+  /// The send time of the latest answered echo request to any VIP at this MAC address.
   private var echoedAt: Instant?
   /// The VIP whose turn it is, from its first request until an echo arrives, and when the last request was sent.
   private var turn: (address: IPAddress, sentAt: Instant)?
 
-  /// How long a VIP that is not pinged keeps its turn.
+  /// How long a VIP that is no longer pinged stays in the rotation of echo targets.
   private static let memory: Duration = .seconds(60)
 
-  /// Takes a ping whose VIP has resolved to this MAC address.
+  /// Registers a ping whose VIP has resolved to this MAC address, and returns which echo requests it needs.
   mutating func ask(_ question: PingExchange.Question, at now: Instant) -> Outcome {
     let address: IPAddress = question.address.address
     var member: Member = members[address] ?? Member(question: question)
@@ -57,7 +57,7 @@ struct SharedEchoes {
     let patience: Duration = max(question.roundTrip * 5 / 4, (question.askedAt - question.echoSince) / 5)
     guard sentAt < max(question.echoSince, question.askedAt - patience) else { return .send([]) }
     turn = (target, now)
-    // A rate limit that lets the second request pass had room for the first.
+    // The target goes first, so that a rate limit cannot drop its request yet pass the request to the other VIP.
     let other: IPAddress? = address == target ? longestUntested(besides: target) : address
     return .send([target] + (other.map { [$0] } ?? []))
   }
@@ -68,9 +68,9 @@ struct SharedEchoes {
       .min { $0.value.echoedAt ?? never < $1.value.echoedAt ?? never }?.key
   }
 
-  /// Takes an echo.
+  /// Records an echo reply from a VIP.
   ///
-  /// - Returns: The pings that it answers.
+  /// - Returns: The waiting pings that this reply answers.
   mutating func hearEcho(of address: IPAddress, sentAt: Instant) -> [PingExchange.Question] {
     members[address]?.echoedAt = sentAt
     members[address]?.isSilent = false
@@ -86,7 +86,7 @@ struct SharedEchoes {
     return answered
   }
 
-  /// Without the VIPs that are not pinged any more; nil when none is left.
+  /// Returns a copy without the VIPs that are no longer pinged, or nil if none is left.
   func swept(at now: Instant) -> SharedEchoes? {
     var rest: SharedEchoes = self
     rest.members = members.filter { now - $0.value.question.askedAt < Self.memory }

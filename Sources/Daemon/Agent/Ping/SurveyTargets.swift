@@ -37,7 +37,8 @@ struct SurveyTargets {
     }
   }
 
-  /// The targets among the live peers. A VIP is the better one, since a firewall may treat it differently.
+  /// Returns the addresses to ping on the live peers. A VIP that the peer serves is preferred to the peer's own
+  /// address, since a firewall may treat the two differently.
   func current(_ driver: NodeDriver, on ports: [String: PingExchange.Port]) -> [EchoSurvey.PeerInterface: EchoSurvey
     .Target]
   {

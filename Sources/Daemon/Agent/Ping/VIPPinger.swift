@@ -14,11 +14,11 @@ import System
 final class VIPPinger: HostService {
   private let kernel: Kernel
   private let journal: JournalService
-  /// The interfaces with neighbours, by all their names.
+  /// The interfaces that use ARP or neighbour discovery, under each of their names.
   private(set) var ports: [String: PingExchange.Port] = [:]
-  /// How many changes of the interfaces have come since their reading began; nil while they are not being read.
+  /// Nonzero if the interfaces changed while they were being read; nil while they are not being read.
   private var changes: Int?
-  /// Outlives the sessions, with the peers' MAC addresses.
+  /// The state of the pings. It outlives the socket, so that the peers' MAC addresses are remembered.
   private var exchange = PingExchange(peers: [:])
   private var survey = EchoSurvey()
   private var targets = SurveyTargets()
@@ -28,7 +28,7 @@ final class VIPPinger: HostService {
   /// The names of the interfaces that are not up.
   private var down: Set<String> = []
 
-  /// What there is while anything is pinged.
+  /// The ping socket and its poll timer, which exist only while pings are being sent.
   private struct Session {
     let socket: PingSocket
     var sentAt: Instant
@@ -83,7 +83,7 @@ final class VIPPinger: HostService {
       let ports: [String: PingExchange.Port]? = links.flatMap { try? Self.ports($0, kernel.addresses()) }
       let down: Set<String> = Self.down(links ?? [])
       if let ports { bound.execute { (pinger, driver) in pinger.take(ports, down: down, driver.settings) } }
-      // Not more often than this, however much changes.
+      // The interfaces are reread at most every 100 ms, however often they change.
       bound.eventLoop.scheduleTask(in: .milliseconds(100)) {
         let (pinger, driver) = bound.value
         let isOutdated: Bool = pinger.changes != 0 || ports == nil
@@ -106,7 +106,7 @@ final class VIPPinger: HostService {
     return ports
   }
 
-  /// Forgets the nodes of the former configuration, and looks at the VIPs of the new one.
+  /// Applies a new configuration. The learnt MAC addresses are discarded if the peers' addresses have changed.
   func configure(_ settings: ClusterSettings) {
     let new: PingExchange = Self.exchange(settings)
     if new.peers != exchange.peers { exchange = new }
@@ -155,7 +155,7 @@ final class VIPPinger: HostService {
 
   func report(to snapshot: inout Snapshot) { snapshot.unansweredEchoes = survey.unanswered }
 
-  /// Hands the node the answers that have arrived, and goes on with the survey.
+  /// Passes the pending ping replies to the node, and sends the routine pings of the peers if they are due.
   func readPending(into driver: NodeDriver) {
     read(into: driver)
     let now: Instant = BootClock.now
@@ -214,7 +214,7 @@ final class VIPPinger: HostService {
     }
   }
 
-  /// Reads, and does so again after as long as the last packet is old.
+  /// Reads replies, and polls again after a delay equal to the age of the last packet sent. Closes an idle socket.
   private func look(for driver: NodeDriver) {
     read(into: driver)
     guard let (socket, sentAt) = session.map({ ($0.socket, $0.sentAt) }) else { return }

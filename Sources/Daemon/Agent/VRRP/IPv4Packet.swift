@@ -10,7 +10,7 @@ package struct IPv4Packet {
   /// What follows the header and its options.
   package let payload: [UInt8]
 
-  /// Nil when the header is not whole.
+  /// Parses a packet. Returns nil if its header is truncated.
   package init?(_ bytes: [UInt8]) {
     guard let first = bytes.first, bytes.count >= 20 else { return nil }
     let length = Int(first & 0xf) * 4

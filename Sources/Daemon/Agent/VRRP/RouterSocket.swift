@@ -11,19 +11,19 @@ import VRRP
 
 /// A raw socket for advertisements. Used on the heartbeat loop only.
 final class RouterSocket {
-  /// Where it is.
+  /// The interface and addresses that a VRRP socket is bound to.
   struct Binding: Hashable, Sendable {
     let interface: String
     let index: Int32
-    /// The host's own address there, from which it sends.
+    /// The host's own address on the interface, which is the source of advertisements.
     let own: IPAddress
-    /// Whether the routers are told one by one.
+    /// Whether advertisements are sent to each peer by unicast.
     let isUnicast: Bool
-    /// The multicast group of the routers, unless they are.
+    /// The multicast group for advertisements; unused with unicast.
     let group: IPAddress
   }
 
-  /// What came in, without its IP header.
+  /// A received VRRP packet, without its IP header.
   struct Packet: Sendable {
     let message: [UInt8]
     let source: IPAddress
@@ -37,10 +37,10 @@ final class RouterSocket {
 
   /// Room for several rounds of all 255 routers that a link can have.
   private static let receiveBuffer: Int32 = 1 << 20
-  /// More than an advertisement of 255 IPv6 addresses has.
+  /// The read buffer's size in bytes, which fits an advertisement of 255 IPv6 addresses.
   private static let largestPacket = 4200
 
-  /// - Throws: Such as EPERM without CAP_NET_RAW.
+  /// - Throws: If the socket cannot be set up, for example EPERM without CAP_NET_RAW.
   init(_ place: Binding) throws(SystemError) {
     self.place = place
     do throws(Errno) {
@@ -68,7 +68,7 @@ final class RouterSocket {
     Glibc.close(descriptor)
   }
 
-  /// Sends a message; why it did not leave this host, if it did not.
+  /// Sends a VRRP message. Returns the error, or nil on success.
   func send(_ message: [UInt8], to destination: IPAddress) -> Errno? {
     let name = SocketName(destination, interface: place.index)
     let sent = name.with { sendto(descriptor, message, message.count, Int32(MSG_NOSIGNAL), $0, $1) }
@@ -81,9 +81,10 @@ final class RouterSocket {
     let level = Int32(IPPROTO_IP)
     sendAsNetworkControl(socket, .v4, hopLimit: Advertisement.timeToLive)
     setSocketOption(socket, level: level, IP_MULTICAST_LOOP, to: 0)
-    // Bound to an address, it would not hear what is sent to the group.
+    // Only a unicast socket is bound to an address, because a bound socket would not receive multicast.
     if place.isUnicast { return try SocketName(place.own).use(socket, bind) }
-    // Else it hears every group that another socket has joined, where a foreign router may use the same VRID.
+    // By default the socket would receive all groups that any socket joined, where a foreign router may use the same
+    // VRID.
     setSocketOption(socket, level: level, IP_MULTICAST_ALL, to: 0)
     var request = ip_mreqn()
     request.imr_multiaddr.s_addr = UInt32(truncatingIfNeeded: place.group.number).bigEndian
@@ -112,7 +113,7 @@ final class RouterSocket {
     }
   }
 
-  /// A raw IPv6 socket does not get the header, so the kernel looks at the hop limit, which is its eighth byte.
+  /// A BPF filter that checks the hop limit, the IPv6 header's eighth byte, since a raw IPv6 socket gets no header.
   private static let hopLimitFilter = [
     sock_filter(code: UInt16(BPF_LD | BPF_B | BPF_ABS), jt: 0, jf: 0, k: UInt32(bitPattern: SKF_NET_OFF + 7)),
     sock_filter(code: UInt16(BPF_JMP | BPF_JEQ | BPF_K), jt: 0, jf: 1, k: UInt32(Advertisement.timeToLive)),
@@ -122,7 +123,7 @@ final class RouterSocket {
 
   // MARK: Receiving
 
-  /// Hands on each packet until the socket is closed.
+  /// Passes each incoming packet to `receive` until the socket is closed.
   func listen(on loop: any EventLoop, _ receive: @escaping @Sendable (Packet) -> Void) {
     let bound = NIOLoopBound(self, eventLoop: loop)
     DatagramBootstrap(group: loop)
@@ -145,7 +146,7 @@ final class RouterSocket {
       }
   }
 
-  /// Reads now what has arrived. How many packets that was.
+  /// Reads the pending packets immediately, and returns their number.
   @discardableResult
   func readPending(_ receive: (Packet) -> Void) -> Int {
     guard !isClosed else { return 0 }
@@ -175,14 +176,14 @@ private final class PacketReceiver: ChannelInboundHandler {
 }
 
 extension RouterSocket.Binding {
-  /// What was read, without its IP header; nil unless it came from this link.
+  /// Returns the received packet without its IP header, or nil if it did not originate on this link.
   fileprivate func packet(in bytes: [UInt8], from sender: UnsafePointer<sockaddr>) -> RouterSocket.Packet? {
     guard own.family == .v6 else { return packetV4(bytes) }
     let destination = isUnicast ? own : group
     return IPAddress(sender).map { RouterSocket.Packet(message: bytes, source: $0, destination: destination) }
   }
 
-  /// A raw IPv4 socket gets the header, too.
+  /// Strips the IP header, which a raw IPv4 socket receives with the payload.
   private func packetV4(_ bytes: [UInt8]) -> RouterSocket.Packet? {
     // A lower TTL means that the packet was routed here from another link.
     guard let packet = IPv4Packet(bytes), isUnicast || packet.timeToLive == Advertisement.timeToLive else { return nil }

@@ -1,5 +1,5 @@
-// What is wrong with the advertisements of a virtual router. Each fault comes again with every interval: the log has it
-// once, and the status for as long as it lasts.
+// Deduplicates warnings about a virtual router's advertisements. Each fault recurs at every interval, so it is logged
+// once and shown in the status for as long as it lasts.
 
 import Base
 
@@ -7,13 +7,13 @@ import Base
 struct RouterWarnings {
   private var ends: [String: Instant] = [:]
 
-  /// Anybody on the link can make up senders.
+  /// The limit on distinct warnings, since any host on the link can forge source addresses.
   private static let most: Int = 16
   private static let shortest: Duration = .seconds(60)
 
-  /// Takes a warning; whether it is to be logged.
+  /// Records a warning, and returns whether it is new and should be logged.
   ///
-  /// - Parameter interval: How often its cause comes again.
+  /// - Parameter interval: The advertisement interval, at which the cause recurs.
   mutating func note(_ text: String, every interval: Duration, at now: Instant) -> Bool {
     ends = ends.filter { now < $0.value }
     let isNew: Bool = ends[text] == nil

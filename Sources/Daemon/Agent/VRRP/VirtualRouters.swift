@@ -1,6 +1,5 @@
-// The virtual routers of this host: their sockets, and what is refused before a group gets to see it. A socket hears
-// all virtual routers of its link, so those of one link share one: else each advertisement would be read once for each
-// group.
+// This host's VRRP virtual routers: their sockets, and the checks on an advertisement before it reaches a group. A
+// socket receives all virtual routers of its link, so they share one, and each advertisement is read only once.
 
 import Base
 import ControlServer
@@ -19,23 +18,23 @@ final class VirtualRouters: HostService {
   private struct Router {
     let settings: RouterSettings
     let place: RouterSocket.Binding?
-    /// What was advertised last.
+    /// The last advertisement that this host sent.
     var latest: Advertisement?
     var warnings = RouterWarnings()
-    /// Why there is no place.
+    /// The fault to report if the router's interface has no source address.
     var lack: String = ""
-    /// The addresses that it advertises, and all of the group.
+    /// The VIPs listed in advertisements. `held` has all VIPs of the group.
     var advertised: Set<IPAddress> = []
     var held: Set<IPAddress> = []
     /// The group's virtual MAC addresses.
     var virtualMAC: VirtualMAC?
     var virtualInterfaces: [VirtualInterface] = []
-    /// When an advertisement last left this host, and why none does any more.
+    /// When an advertisement was last sent successfully. `sendFailure` is set once sending keeps failing.
     var sentAt: Instant?
     var sendFailure: Errno?
 
-    /// The virtual MAC address that advertisements leave from. Unicast needs the kernel's routes and neighbours, and
-    /// has none.
+    /// The virtual MAC interface that advertisements are sent from. Nil for unicast, which needs the kernel's routes
+    /// and neighbour table.
     var origin: VirtualInterface? {
       guard let place, !place.isUnicast, let address = virtualMAC?.address(for: place.own.family) else { return nil }
       return virtualInterfaces.first { $0.parent == place.interface && $0.hardwareAddress == address }
@@ -48,7 +47,7 @@ final class VirtualRouters: HostService {
     }
   }
 
-  /// A socket, and the groups that listen to it, by the number of their virtual router.
+  /// A VRRP socket, and the groups that use it, by VRID.
   private struct Link {
     let socket: RouterSocket
     var groups: [UInt8: [WireID]] = [:]
@@ -57,13 +56,13 @@ final class VirtualRouters: HostService {
   private let kernel: Kernel
   private let journal: JournalService
   private var links: [RouterSocket.Binding: Link] = [:]
-  /// Where no socket could be opened, and why, which has been said; and the next attempt.
+  /// The bindings whose socket could not be opened, with the error that has been logged.
   private var failed: [RouterSocket.Binding: String] = [:]
-  /// The faults that the node knows of.
+  /// The faults last reported to the node.
   private var toldFaults: [WireID: String] = [:]
   private var retry: Scheduled<Void>?
   private var routers: [WireID: Router] = [:]
-  /// All virtual addresses, and the groups' interfaces; 0 for one that is missing.
+  /// The VIPs of all groups. `indices` has the VRRP groups' interface indices, with 0 for a missing interface.
   private var virtual: Set<IPAddress> = []
   private var indices: [String: UInt32] = [:]
   private var driver: NIOLoopBound<NodeDriver>?
@@ -79,7 +78,7 @@ final class VirtualRouters: HostService {
     configure(driver.settings)
   }
 
-  /// Follows a configuration, or changes of interfaces and addresses.
+  /// Updates the routers and their sockets after a change of the configuration, interfaces or addresses.
   func configure(_ settings: ClusterSettings) {
     guard !routers.isEmpty || settings.groups.contains(where: { $0.vrrp != nil }) else { return }
     virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
@@ -87,7 +86,7 @@ final class VirtualRouters: HostService {
     let names = Set<String>(settings.groups.filter { $0.vrrp != nil }.flatMap(\.watchedInterfaces))
     indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
     let interfaces = (try? LinuxNetwork.Link.all()) ?? []
-    // A group that is gone stays for now: it may still have to say that this host stops.
+    // A removed group's router is kept until `didConfigure`, since it may still have to send its priority 0.
     for group in settings.groups {
       let id = WireID(name: group.name)
       guard let router = group.vrrp, group.priorities[settings.here] != nil else {
@@ -103,7 +102,7 @@ final class VirtualRouters: HostService {
     settleLinks()
   }
 
-  /// Takes what may change while a router goes on.
+  /// Updates the settings that can change without restarting the virtual router.
   private func describe(_ group: GroupSettings, as id: WireID) {
     guard let first = group.virtualAddresses.first, let interface = group.vrrpInterface else { return }
     let isLinkLocal: Bool = group.vrrp?.peers.allSatisfy(\.isLinkLocal) ?? true
@@ -115,14 +114,14 @@ final class VirtualRouters: HostService {
     routers[id]?.lack = "\(interface) has no \(kind) source address; add one"
   }
 
-  /// Closes what belongs to groups that are gone.
+  /// Drops the routers of removed groups, and closes the sockets that are no longer used.
   func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver) {
     let configured = settings.groupIDs
     routers = routers.filter { configured.contains($0.key) }
     settleLinks()
   }
 
-  /// Has a socket wherever a router is, and nowhere else.
+  /// Opens the sockets that the routers need, and closes all others.
   private func settleLinks() {
     var former = links
     links = [:]
@@ -135,13 +134,13 @@ final class VirtualRouters: HostService {
       if let place = router.place { links[place]?.groups[router.settings.number, default: []].append(id) }
     }
     failed = failed.filter { places.contains($0.key) && links[$0.key] == nil }
-    // Reconfiguring an interface removes its addresses for a moment.
+    // Faults are reported after a delay, because reconfiguring an interface removes its addresses for a moment.
     reviewFaults(in: routers.values.map(\.settings.interval).reduce(Node.renumberingTime) { min($0, $1) })
   }
 
   // MARK: Faults
 
-  /// Why this host cannot speak VRRP for groups.
+  /// For each affected group, why this host cannot use VRRP.
   private var faults: [WireID: String] {
     routers.compactMapValues { (router: Router) -> String? in
       guard let place = router.place else { return router.lack }
@@ -152,8 +151,8 @@ final class VirtualRouters: HostService {
     }
   }
 
-  /// Tells the node of the faults that there are after a delay, and sees to it that their end is noticed: no event says
-  /// when a shortage is over, or a firewall has changed.
+  /// Reports the faults to the node after a delay, and schedules a retry, because no event signals that a resource
+  /// shortage has ended or a firewall has changed.
   private func reviewFaults(in delay: Duration) {
     guard let eventLoop = driver?.eventLoop else { return }
     let bound = NIOLoopBound(self, eventLoop: eventLoop)
@@ -181,7 +180,7 @@ final class VirtualRouters: HostService {
     settleLinks()
   }
 
-  /// Looks for changed interfaces and own addresses. That is too slow to do for each VIP that moves.
+  /// Reconfigures the routers when an interface or a host address changes. VIP events are ignored, as that is slow.
   func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
     if !routers.isEmpty, events.contains(where: mayMovePlace) { configure(driver.settings) }
   }
@@ -196,8 +195,8 @@ final class VirtualRouters: HostService {
     }
   }
 
-  /// The interface of a group's advertisements, and the host's own address there. A port receives nothing itself, so
-  /// its bridge or bond takes its place.
+  /// Returns the interface and source address for a group's advertisements. A port receives nothing itself, so its
+  /// bridge or bond is used instead.
   private func place(
     of group: GroupSettings,
     _ router: RouterSettings,
@@ -242,7 +241,7 @@ final class VirtualRouters: HostService {
 
   // MARK: Receiving
 
-  /// Reads now what has arrived.
+  /// Reads the pending advertisements on all sockets immediately.
   func readPending() {
     for (place, link) in links { link.socket.readPending { take($0, at: place) } }
   }
@@ -316,15 +315,15 @@ final class VirtualRouters: HostService {
       routers[group]?.sentAt = now
       return
     }
-    // One may be lost. After the second there is an interval left to let go before another router takes over.
+    // One failed send is tolerated. After the second, one interval remains to release the VIPs before a takeover.
     if let last = router.sentAt, now - last < router.settings.interval * 3 / 2 { return }
     routers[group]?.sendFailure = failure
     reviewFaults(in: .zero)
   }
 
-  /// Why a message has left for none of the other routers; nil when it has.
+  /// Sends an advertisement to all destinations. Returns an error only if every send failed.
   ///
-  /// - Parameter virtualMAC: Where it leaves from, in place of the interface's own MAC address.
+  /// - Parameter virtualMAC: The source MAC address, in place of the interface's own.
   private func transmit(
     _ advertisement: Advertisement,
     of router: Router,
@@ -355,7 +354,7 @@ final class VirtualRouters: HostService {
     return nil
   }
 
-  /// What the guardian is to send should this agent die: that the host stops to be master of what it holds.
+  /// Returns the priority 0 advertisements for the held groups, which the guardian sends if this agent dies.
   func obituaries(of driver: NodeDriver) -> [Obituary] {
     routers.flatMap { group, router -> [Obituary] in
       guard let place = router.place, var advertisement = router.latest, driver.holds(group) else { return [] }
