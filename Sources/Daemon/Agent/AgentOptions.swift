@@ -2,21 +2,21 @@
 
 import ConfigFile
 
-/// Where the daemon finds and keeps things.
+/// The daemon's command-line options.
 package struct AgentOptions: Sendable {
   /// The path of the configuration file.
   package var configuration: String
-  /// Where the control socket is made.
+  /// The directory of the control socket.
   package var runtimeDirectory: String
-  /// Where the state file is kept.
+  /// The directory of the state file.
   package var stateDirectory: String
-  /// Whether it only votes. Then `configuration` may be a directory of files.
+  /// Whether the daemon only votes. A witness's `configuration` may be a directory of files.
   package var isWitness = false
   /// Whether agent and guardian end together, for a supervisor that watches the process that it has started.
   package var isSupervised = false
   /// The user that agent and guardian switch to when started as root.
   package var user: String?
-  /// The socket of the helper that has root's rights.
+  /// The path of the root helper's socket.
   package var helper: String?
 
   package init(configuration: String, runtimeDirectory: String, stateDirectory: String) {
@@ -26,11 +26,11 @@ package struct AgentOptions: Sendable {
   }
 }
 
-/// Why the daemon could not begin.
+/// Why the daemon could not start.
 package enum AgentError: Error, CustomStringConvertible {
-  /// The configuration or its key file is not in order.
+  /// The configuration or its key file is invalid.
   case configuration(ConfigurationErrors)
-  /// Something that the host refused, told whole.
+  /// A system operation failed. The string is the complete error message.
   case system(String)
 
   package var description: String {

@@ -2,12 +2,10 @@
 
 import Synchronization
 
-/// Any thread may use it.
+/// A thread-safe queue whose consumer takes all waiting elements at once.
 final class BatchQueue<Element: Sendable>: Sendable {
   private let elements = Mutex<[Element]>([])
 
-  /// Adds one.
-  ///
   /// - Returns: Whether the queue was empty, so that the caller must schedule `takeAll`.
   func add(_ element: Element) -> Bool {
     elements.withLock { elements in
@@ -16,7 +14,7 @@ final class BatchQueue<Element: Sendable>: Sendable {
     }
   }
 
-  /// Takes all, in order.
+  /// Removes and returns all elements, oldest first.
   func takeAll() -> [Element] {
     elements.withLock { elements in
       defer { elements = [] }

@@ -10,11 +10,11 @@ import NIOCore
 import Settings
 import System
 
-/// A node that runs, with its services. Used on the main thread.
+/// A running node with its services. Used on the main thread.
 final class ClusterMember {
   let services: Services
   private var loaded: LoadedConfiguration
-  /// The file on disk that is not in force.
+  /// The file on disk that differs from the running configuration, if any.
   private(set) var unapplied: UnappliedFile?
   private let lock: InstanceLock
   private let server: SocketServer
@@ -26,9 +26,9 @@ final class ClusterMember {
   /// Joins the cluster.
   ///
   /// - Parameters:
-  ///   - reloader: Takes the request `reload`.
+  ///   - reloader: Handles `reload` requests from the control socket.
   ///   - didLeave: Called on some thread when the node has left.
-  /// - Throws: Why it could not start.
+  /// - Throws: If the node cannot start.
   init(
     _ loaded: LoadedConfiguration,
     _ process: ProcessContext,
@@ -95,7 +95,7 @@ final class ClusterMember {
     )
   }
 
-  /// A node that begins now, with what the state file and the kernel tell of the last incarnation.
+  /// Creates the node, with what the state file and a leftover gate reveal about the previous incarnation.
   private static func node(_ settings: ClusterSettings, bootID: UInt64, _ file: StateFile, _ effects: NodeEffects)
     -> Node
   {
@@ -168,14 +168,15 @@ final class ClusterMember {
   /// Whether the heartbeat loop got real-time scheduling.
   var isRealtime: Bool { host?.isRealtime ?? false }
 
-  /// The file and the fingerprint of the configuration in force.
+  /// The path of the running configuration's file.
   var path: String { loaded.path }
   var fingerprint: String { loaded.configuration.fingerprint }
 
-  /// Judges what the files hold now, and shows the verdict in the status.
+  /// Compares the files on disk with the running configuration, and shows the result in the status.
   ///
-  /// - Parameter requester: Unless nil, all of it is applied, or the log says why the old configuration stays.
-  /// - Returns: What is not in force afterwards, the errors or warnings, and the changes that were applied.
+  /// - Parameter requester: Who asked for a reload; nil only compares. A reload applies everything, or logs why it
+  ///   keeps the old configuration.
+  /// - Returns: The file that remains unapplied, the errors or warnings, and the changes that were applied.
   func review(_ successor: ConfigurationSet.Successor, appliedBy requester: String?) -> (
     UnappliedFile?, [Diagnostic], changes: [String]?
   ) {
@@ -186,7 +187,7 @@ final class ClusterMember {
     switch successor {
     case .invalid(let mistakes): (file, diagnostics) = (UnappliedFile(path: path, mistakes: mistakes), mistakes)
     case .missing:
-      // It may be in the middle of being replaced.
+      // The node keeps running, because the file may be missing only while it is being replaced.
       let reason: String =
         "it is gone, or no longer makes this host a witness; restart the witness to leave the cluster"
       file = UnappliedFile(path: path, cause: .needsRestart, reason: reason)
@@ -239,9 +240,9 @@ final class ClusterMember {
     host?.probe(configuration)
   }
 
-  /// Hands everything over and tells the peers.
+  /// Hands all groups over and tells the peers that this node is leaving.
   ///
-  /// - Parameter manager: Is asked for the time that drains take.
+  /// - Parameter manager: The service manager, which is asked to extend its stop timeout for drains.
   func leave(_ manager: ServiceManager) {
     node.execute {
       $0.driver.handle(.leave)
@@ -252,7 +253,7 @@ final class ClusterMember {
   /// Ends the drains that a stop waits for.
   func leaveNow() { node.execute { $0.driver.handle(.leaveNow) } }
 
-  /// Has everything written. To be called when the node has left.
+  /// Stops all services and flushes their files. Call it after the node has left the cluster.
   func close() throws {
     node.finishSessions()
     try host?.close()

@@ -11,11 +11,11 @@ import System
 
 /// Reads and watches configurations and keys. Any thread may use it.
 final class ConfigurationFiles: Sendable {
-  /// What changes when a file is written, replaced, or given another owner or mode; empty for a missing one.
+  /// A file's inode, size and ctime, which reveal a write, replacement, chown or chmod. Empty for a missing file.
   private typealias Stamp = [Int]
 
   private struct State {
-    /// The files as they were when they were last read, by their paths.
+    /// The stamp of each file when it was last read, by path.
     var stamps: [String: Stamp] = [:]
     var keyFiles: Set<String> = []
     var hasUnapplied: Bool = false
@@ -33,7 +33,7 @@ final class ConfigurationFiles: Sendable {
 
   /// Reads all files on this thread.
   func read(hostName: String) throws(ConfigurationErrors) -> ConfigurationSet {
-    // First, so that a change during the reading is noticed afterwards.
+    // The stamps are taken before reading, so that a change during the read is noticed afterwards.
     let before: [String: Stamp] = stamps()
     state.withLock { $0.stamps = before }
     let path: String = options.configuration
@@ -56,7 +56,7 @@ final class ConfigurationFiles: Sendable {
 
   /// Reads on a thread of its own: a disk that does not answer must not keep the daemon from being stopped.
   ///
-  /// - Parameter loop: Keeps the time; not the caller's thread.
+  /// - Parameter loop: The event loop that runs the timeout. It must not be the caller's thread.
   func readAgain(timedOn loop: any EventLoop) throws(ConfigurationErrors) -> ConfigurationSet {
     typealias Outcome = Result<ConfigurationSet, ConfigurationErrors>
     let timeout = Diagnostic(
@@ -71,16 +71,16 @@ final class ConfigurationFiles: Sendable {
     let timer: Scheduled<Void> = loop.scheduleTask(in: TimeAmount(Self.readTimeout)) { outcome.succeed(overdue) }
     defer { timer.cancel() }
     SideThread.start { [self] in
-      // Of two outcomes the first one counts.
+      // If the timeout has already fulfilled the promise, this result is ignored.
       outcome.succeed(Outcome { () throws(ConfigurationErrors) in try read(hostName: HostName.current) })
     }
     return try ((try? outcome.futureResult.wait()) ?? overdue).get()
   }
 
-  /// Learns whether one of the files is not in force.
+  /// Records whether a file on disk is unapplied, in which case the files are reread periodically.
   func note(hasUnapplied: Bool) { state.withLock { $0.hasUnapplied = hasUnapplied } }
 
-  /// Calls back, on a thread of its own, whenever the files are worth reading again.
+  /// Polls the files on a new thread, and calls `changed` when they have changed or a refused file is due for a retry.
   func watch(_ changed: @escaping @Sendable () -> Void) {
     SideThread.start { [self] in
       for look in 1... {

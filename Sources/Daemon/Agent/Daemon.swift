@@ -44,7 +44,7 @@ package final class Daemon {
   /// Runs the daemon until it has to stop; to be called on the main thread, before any other thread exists.
   ///
   /// - Parameter guardian: The connection to the guardian that started this process; nil for a witness.
-  /// - Throws: Why it could not begin. Nothing was changed then.
+  /// - Throws: If the daemon cannot start, in which case the host is unchanged.
   package static func run(_ options: AgentOptions, guardian: GuardianLink?) throws(AgentError) {
     let logger = Logger(label: "batond") { _ in StandardErrorLog() }
     FileLimit.raise()
@@ -92,7 +92,7 @@ package final class Daemon {
     )
     self.files = files
     membership = Membership(process, requests)
-    // From this very loop, so that the watchdog notices when it hangs.
+    // The systemd watchdog is fed from the heartbeat loop, so that it notices when that loop hangs.
     if let interval = manager.watchdogInterval {
       loop.scheduleRepeatedTask(initialDelay: .zero, delay: TimeAmount(interval)) { _ in manager.alive() }
     }
@@ -107,10 +107,10 @@ package final class Daemon {
     }
     try membership.start(found)
     files.watch { [requests] in requests.post(.look) }
-    // The guardian may be another one than the service manager started.
+    // The guardian may have been replaced since the service manager started it.
     if let guardian = process.guardian { process.manager.mainProcess(guardian.pid) }
     reportReady()
-    // By then the first heartbeats and verdicts have passed, and what they need is known.
+    // Code pages used only for startup are released after a second, once the first heartbeats and probes have run.
     if !members.contains(where: \.isRealtime) {
       process.threads.control.scheduleTask(in: .seconds(1)) { Memory.releaseProgramText() }
     }
@@ -159,7 +159,7 @@ package final class Daemon {
     }
   }
 
-  /// Reads the files, and has the members judge them.
+  /// Rereads the configuration files, and lets each cluster member compare or apply them.
   @discardableResult
   private func review(only cluster: String?, appliedBy requester: String?) -> ReloadReport {
     var found = ConfigurationSet(clusters: [])

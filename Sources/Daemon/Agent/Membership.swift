@@ -7,14 +7,14 @@ import ControlServer
 import Logging
 import Synchronization
 
-/// The members of a process. Used on the main thread.
+/// The cluster members that run in this process. Used on the main thread.
 final class Membership {
   /// Counts the members that have not left yet.
   private final class Remaining: Sendable {
     let count = Atomic<Int>(0)
   }
 
-  /// By the names of their clusters.
+  /// The members, by cluster name.
   private(set) var members: [String: ClusterMember] = [:]
   private let process: ProcessContext
   private let requests: RequestQueue
@@ -22,7 +22,7 @@ final class Membership {
 
   init(_ process: ProcessContext, _ requests: RequestQueue) { (self.process, self.requests) = (process, requests) }
 
-  /// Joins the clusters of the start.
+  /// Joins the clusters that were found at startup.
   ///
   /// - Throws: When none of them could be joined.
   func start(_ found: ConfigurationSet) throws {
@@ -34,12 +34,12 @@ final class Membership {
     if let failure, members.isEmpty { throw failure }
   }
 
-  /// Compares the files with what runs. Every member's status shows the result.
+  /// Compares the files on disk with the running configurations. Every member's status shows the result.
   ///
   /// - Parameters:
-  ///   - only: The cluster that is asked about; nil for all, and for those that are new.
-  ///   - requester: The user or signal that has their files applied; nil only compares.
-  /// - Returns: The verdict on them, without a fingerprint.
+  ///   - only: The cluster to report on; nil for all clusters, including new ones.
+  ///   - requester: The user or signal that asked for a reload; nil compares without applying.
+  /// - Returns: The report on those clusters, with its fingerprint left empty.
   func review(_ found: ConfigurationSet, only: String?, appliedBy requester: String?) -> ReloadReport {
     var report = ReloadReport(configuration: "")
     let running = Set<String>(members.keys)
@@ -61,7 +61,7 @@ final class Membership {
     return report
   }
 
-  /// Adds the verdict on the files that no member has.
+  /// Adds the files that belong to no running cluster to the report, and joins their clusters if `applies` is set.
   private func reviewNew(
     _ found: ConfigurationSet,
     except claimed: Set<String>,
@@ -99,7 +99,7 @@ final class Membership {
       }
       remaining.count.add(1, ordering: .relaxed)
     } catch {
-      // A serving node ends with it, and says so then.
+      // Only a witness logs the error here. A serving node exits with the error and prints it then.
       if process.options.isWitness { process.logger.error("\(error)") }
       throw error
     }
@@ -111,12 +111,12 @@ final class Membership {
   }
 }
 
-/// What other threads leave for the main thread, which waits for signals.
+/// Requests from other threads to the main thread, which is woken by a signal.
 final class RequestQueue: Sendable {
   enum Request: Sendable {
     /// The files may have changed.
     case look
-    /// The request `reload`, on the control socket of a cluster.
+    /// A `reload` request from a cluster's control socket.
     case reload(cluster: String, check: Bool, all: Bool, process: Int32, reply: @Sendable (Response) -> Void)
   }
 
@@ -127,12 +127,12 @@ final class RequestQueue: Sendable {
     Signals.wake()
   }
 
-  /// All that are waiting, oldest first.
+  /// Removes and returns all waiting requests, oldest first.
   func take() -> [Request] { waiting.takeAll() }
 }
 
 extension UnappliedFile {
-  /// A configuration with errors, in it or in a file that it names. The first one stands for all.
+  /// Describes a configuration with errors, in itself or in a file that it names. The reason quotes the first error.
   init(path: String, mistakes: [Diagnostic]) {
     let errors: [Diagnostic] = mistakes.filter { $0.severity == .error }.map(\.withoutValues)
     let reason: String =

@@ -1,4 +1,4 @@
-// A new configuration for a running agent: all of it comes into force, or nothing does.
+// Validates a new configuration for a running agent. A reload applies all of it or nothing.
 
 import Base
 import ConfigFile
@@ -8,13 +8,13 @@ import Settings
 import System
 import Wire
 
-/// A configuration and its keys, read and found to be good.
+/// A configuration and its keys, loaded and validated.
 struct LoadedConfiguration: Sendable {
   var configuration: NodeConfiguration
   let keys: KeyRing
-  /// The file that it was read from.
+  /// The path of the configuration file.
   var path: String = ""
-  /// What `keys` was made of, to tell whether the key file has changed.
+  /// The raw keys from the key file, kept to detect whether that file has changed.
   var secrets: [SharedKey] = []
   /// Nil where actions are off.
   var actionToken: ActionToken?
@@ -25,10 +25,10 @@ struct LoadedConfiguration: Sendable {
   /// Reads the configuration and its key file, and looks at the other files that it names.
   ///
   /// - Parameters:
-  ///   - isLenient: Whether wrong owners and modes are only warned of. Release 0.1.0 never saw those of a witness's
-  ///     files under systemd.
-  ///   - findKey: Where the file is that the configuration means by the path of its key.
-  /// - Throws: Every mistake in either.
+  ///   - isLenient: Whether wrong owners and modes are only warnings, for compatibility with release 0.1.0, which could
+  ///     not check a witness's files under systemd.
+  ///   - findKey: Maps the key path in the configuration to the file that is actually read.
+  /// - Throws: All errors found in the files.
   static func load(
     path: String,
     hostName: String,
@@ -86,7 +86,7 @@ struct LoadedConfiguration: Sendable {
     )
   }
 
-  /// The file that means something else than a running one; nil if neither does. Comments and layout mean nothing.
+  /// Returns the path of a file that differs from the running configuration, or nil. Comments and layout are ignored.
   func changedFile(from running: LoadedConfiguration) -> String? {
     var own: NodeConfiguration = configuration
     (own.warnings, own.places) = (running.configuration.warnings, running.configuration.places)
@@ -108,13 +108,13 @@ struct LoadedConfiguration: Sendable {
     return changes.count > limit ? changes.prefix(limit) + ["and \(changes.count - limit) more"] : changes
   }
 
-  /// What differs from a running configuration and cannot be changed while running; empty when all can.
+  /// Returns the changed settings that need a restart; empty if a reload can apply all changes.
   func changesThatNeedRestart(from running: NodeConfiguration) -> [String] {
     ConfigurationChange(from: running, to: configuration).needingRestart
   }
 
-  /// The nodes that come or go, if that is more than one and a majority decides; else none. Until all hosts have read
-  /// the new file, a majority of the old nodes and one of the new nodes might be disjoint, and each elect a master.
+  /// Returns the added and removed nodes if a cluster with quorum changes more than one at once; otherwise empty. Until
+  /// all hosts have reloaded, an old and a new majority might be disjoint, and each elect a master.
   func votersChangedAtOnce(from running: NodeConfiguration) -> [String] {
     let (old, new) = (running.settings, configuration.settings)
     guard old.hasQuorum, new.hasQuorum else { return [] }
@@ -122,8 +122,8 @@ struct LoadedConfiguration: Sendable {
     return changed.count > 1 ? changed : []
   }
 
-  /// The nodes not known to have read the last change, if another one comes or goes and a majority decides; else none.
-  /// They may still count votes among the nodes before that.
+  /// If this reload changes the voters, returns the peers not known to have loaded the previous change; otherwise
+  /// empty. Those peers may still count votes among an even older set of nodes.
   ///
   /// - Parameter heard: The other nodes, by their names.
   func votersBehind(_ running: NodeConfiguration, _ heard: [String: HeardNode]) -> [String] {
@@ -134,13 +134,14 @@ struct LoadedConfiguration: Sendable {
     return names.filter { !known.contains(heard[$0]?.fingerprint ?? 0) }.sorted()
   }
 
-  /// The nodes that it knows no more and that are alive. Neither side would hear the other, and each could serve.
+  /// Returns the live peers that this configuration no longer lists. Both sides would ignore each other and could
+  /// serve.
   func aliveAndLeftOut(_ heard: [String: HeardNode]) -> [String] {
     let names = Set(configuration.settings.nodes.map(\.name))
     return heard.filter { $0.value.isAlive && !names.contains($0.key) }.keys.sorted()
   }
 
-  /// Whether it would leave those that are heard without the majority that they are.
+  /// Whether the live nodes form a majority under the running configuration, but would not under this one.
   func losesMajority(of running: NodeConfiguration, _ heard: [String: HeardNode]) -> Bool {
     let (old, new) = (running.settings, configuration.settings)
     guard old.hasQuorum, new.hasQuorum, old.arbiter == nil, new.arbiter == nil else { return false }
@@ -150,13 +151,14 @@ struct LoadedConfiguration: Sendable {
     return alive(old) >= old.majority && alive(new) < new.majority
   }
 
-  /// What it changes that an arbiter cannot follow host by host, while a majority is needed; nil when nothing.
+  /// Describes a change of the arbiter that is unsafe to roll out host by host under quorum; nil if there is none.
   func changeOfArbiter(from running: NodeConfiguration) -> String? {
     ConfigurationChange(from: running, to: configuration).ofArbiter
   }
 
-  /// How many groups get addresses from others, or other names, if with thousands that would take longer than a lease
-  /// has to spare; else nil. Both hosts follow each such address in one step, while their files differ.
+  /// Returns how many groups are renamed or take addresses from others, and the heartbeat interval that this needs, if
+  /// the reload could cost the lease; otherwise nil. Both hosts follow each such address in one step while their files
+  /// differ.
   func tooManyRegrouped(from running: NodeConfiguration) -> (count: Int, interval: Duration)? {
     let groups = configuration.settings.groups.count
     guard groups > Pacer.mostAtOnce else { return nil }
@@ -165,17 +167,17 @@ struct LoadedConfiguration: Sendable {
       group.virtualAddresses.contains { owners[$0.identity].map { $0.name != group.name } ?? false }
     }
     guard count > Self.mostRegrouped else { return nil }
-    // What a slow host takes, with the heartbeats before and after.
+    // This estimates the time on a slow host, including the heartbeats before and after the reload.
     let needed = Duration.microseconds(100) * count + .microseconds(20) * groups
     let interval = min(running.settings.timing.interval, configuration.settings.timing.interval)
     return needed > interval ? (count, needed) : nil
   }
 
-  /// So many add little to a reload.
+  /// Up to this many renamed or regrouped groups add negligible time to a reload.
   private static let mostRegrouped = 100
 
-  /// Why it cannot take the place of a running configuration; nil when it can. A risk is named before the need for a
-  /// restart, because an operator who is told to restart will do so.
+  /// Returns why this configuration cannot replace the running one, or nil if it can. A risk is named before the need
+  /// for a restart, because an operator who is told to restart will do so.
   func obstacle(inPlaceOf running: NodeConfiguration, _ heard: () -> [String: HeardNode]) -> UnappliedFile? {
     let heard: [String: HeardNode] = heard()
     let changes: [String] = changesThatNeedRestart(from: running)
@@ -188,7 +190,7 @@ struct LoadedConfiguration: Sendable {
     return UnappliedFile(path: path, cause: .needsRestart, reason: reason)
   }
 
-  /// That the nodes which are alive would not hear this one after a restart.
+  /// Returns a refusal if restarting with this configuration would cut this node off from its live peers.
   private func partition(from running: NodeConfiguration, _ heard: [String: HeardNode]) -> String? {
     let changes: [String] = changesThatNeedRestart(from: running).filter(
       ["cluster", "node", "heartbeat port"].contains

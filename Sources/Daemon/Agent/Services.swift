@@ -1,12 +1,12 @@
-// What an agent has beside its heartbeat loop: parts with one job each.
+// The agent's services that run outside the heartbeat loop:
 //
 //     node ──► journal ──► log, archive, watchers  control socket ──► router ──► status, journal, node
 //          ──► state store ──► state file                         ──► watchers ──► status, journal
 //          ──► hooks
 //     probes ──► balancing ──► kernel, journal, state store
 //
-// All of them share a thread of their own, so that nothing that a person asks can hold up a heartbeat. Hooks have
-// another one: a promotion may wait for a hook, and must not wait for those who read the status.
+// They share the control thread, so that no operator's request can delay a heartbeat. Hooks have a separate thread: a
+// promotion may wait for a hook, and must not wait behind status requests.
 
 import ConfigFile
 import Control
@@ -20,18 +20,18 @@ import Probes
 import Settings
 
 struct ServiceThreads {
-  /// Where what people ask is answered, and where hooks are run.
+  /// The event loops that answer operators' requests and that run hooks.
   let (control, hooks): (any EventLoop, any EventLoop)
-  /// Writes log, state and journal; each has a thread of its own when this is nil.
+  /// The thread that writes the log, state file and journal. If nil, each writer starts its own thread.
   let disk: NIOThreadPool?
 
-  /// Threads for one agent alone.
+  /// Creates dedicated threads for a single cluster.
   init() {
     (control, hooks) = (Self.loop(), Self.loop())
     disk = nil
   }
 
-  /// Threads that several clusters share.
+  /// Uses one event loop and one disk thread for all clusters of a witness.
   init(shared loop: any EventLoop) {
     (control, hooks, disk) = (loop, loop, .single())
   }
@@ -39,7 +39,7 @@ struct ServiceThreads {
   static func loop() -> any EventLoop { MultiThreadedEventLoopGroup(numberOfThreads: 1).next() }
 }
 
-/// The parts, connected. Any thread may use it.
+/// The agent's services, wired together. Any thread may use it.
 final class Services: Sendable {
   let journal: JournalService
   let store: StateStore
@@ -57,7 +57,7 @@ final class Services: Sendable {
   let flights: FlightFiles
 
   /// - Parameters:
-  ///   - state: What an earlier incarnation left.
+  ///   - state: The state file of the previous incarnation.
   ///   - signOfLife: How often the agent marks on disk that it is alive.
   init(
     _ state: StateFile,
@@ -96,7 +96,7 @@ final class Services: Sendable {
     journal.begin(signOfLife: signOfLife)
   }
 
-  /// Learns which groups there are, and their hooks and addresses.
+  /// Passes a configuration to the journal, the state store, the hooks and the load balancer.
   func configure(_ settings: ClusterSettings) {
     journal.configure(settings)
     store.configure(settings)
@@ -110,8 +110,8 @@ final class Services: Sendable {
   /// Connects the node and its probes, which can be queried from now on.
   ///
   /// - Parameters:
-  ///   - probes: None where nothing is asked.
-  ///   - manager: Is shown how the groups stand.
+  ///   - probes: Nil for a witness, which runs no probes.
+  ///   - manager: The service manager that gets a summary of the groups' states.
   func connect(_ node: any NodeAccess, _ probes: ProbeRunner? = nil, _ manager: ServiceManager? = nil) {
     status.connect(node)
     if let probes { router.connect(probes) }
@@ -126,7 +126,7 @@ final class Services: Sendable {
     status.show(loaded: loaded, unapplied: unapplied, onDisk: onDisk)
   }
 
-  /// Lets hooks end, and has everything written that is still to be written. Waits for both.
+  /// Waits for the hooks to end, and for the state file, journal and log to be written.
   func close() throws {
     for close in [hooks.close, store.close, journal.close, writer.flush] {
       let isClosed = eventLoop.makePromise(of: Void.self)

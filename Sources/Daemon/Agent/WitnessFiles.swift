@@ -5,7 +5,7 @@ import ConfigFile
 
 /// The clusters that were read. A mistake in one cluster's file is no reason to leave the others without a vote.
 struct ConfigurationSet: Sendable {
-  /// What the files hold for a cluster that is running.
+  /// The result of rereading a running cluster's configuration.
   enum Successor {
     case loaded(LoadedConfiguration)
     case invalid([Diagnostic])
@@ -13,12 +13,13 @@ struct ConfigurationSet: Sendable {
   }
 
   var clusters: [LoadedConfiguration]
-  /// What is wrong with the files that are left out, by their paths.
+  /// The errors of the files that could not be loaded, by path.
   var mistakes: [String: [Diagnostic]] = [:]
 
   var complaints: [Diagnostic] { mistakes.sorted { $0.key < $1.key }.flatMap(\.value) }
 
-  /// A cluster's file may have moved, and a file's cluster may have another name. The latter is no new cluster.
+  /// Finds a running cluster's new configuration, by cluster name or else by path. A file may have moved, and a cluster
+  /// that was renamed in its file is not a new cluster.
   ///
   /// - Parameter running: The names of all running clusters.
   func successor(of cluster: String, at path: String, running: Set<String>) -> Successor {
@@ -32,12 +33,12 @@ struct ConfigurationSet: Sendable {
 struct WitnessFiles {
   /// A file, or a directory of files that end in `.yaml`.
   let path: String
-  /// See `LoadedConfiguration.load`.
+  /// Whether wrong file owners and modes are only warnings. See `LoadedConfiguration.load`.
   var isLenient: Bool = false
 
-  /// Reads all of them, with their keys.
+  /// Reads all configurations in which this host is a witness, with their keys.
   ///
-  /// - Throws: Every mistake in the files when none can be used, or that this host is a witness in none.
+  /// - Throws: All errors in the files if none is usable, or an error if this host is a witness in none.
   func load(hostName: String) throws(ConfigurationErrors) -> ConfigurationSet {
     let directory = WitnessDirectory(path: path)
     let misnamed: [Diagnostic] = directory.entries.compactMap(misnaming)
@@ -76,7 +77,7 @@ struct WitnessFiles {
     return found
   }
 
-  /// Says that a file is not read although it seems meant to be. Notepad appends `.txt` and Explorer hides it.
+  /// Returns a diagnostic for a file skipped for a near miss of `.yaml`. Notepad appends `.txt` and Explorer hides it.
   private func misnaming(_ file: String) -> Diagnostic? {
     guard !file.hasSuffix(".yaml"), [".yaml", ".yml", ".yaml.txt"].contains(where: { file.lowercased().hasSuffix($0) })
     else { return nil }

@@ -9,12 +9,12 @@ import Settings
 import Synchronization
 import System
 
-/// Hears of foreign owners. Any thread may use it.
+/// Listens for hosts outside the cluster that claim one of its addresses. Any thread may use it.
 final class ConflictWatch: Sendable {
   private struct State {
     var addresses: Set<IPAddress> = []
     var peers: Set<IPAddress> = []
-    /// The MAC addresses that every host of the cluster may have.
+    /// The virtual MAC addresses, which any node of the cluster may use.
     var virtual: Set<HardwareAddress> = []
   }
 
@@ -25,7 +25,7 @@ final class ConflictWatch: Sendable {
 
   /// Sets the addresses to watch, and those of the peers, whose claims are not conflicts.
   func configure(_ settings: ClusterSettings) throws(SystemError) {
-    // Of another host with an IPv6 address of this one, the kernel tells.
+    // Of the node's own addresses only IPv4 ones are watched, since the kernel detects IPv6 duplicates itself.
     let own = settings.node.boundAddresses.filter { $0.family == .v4 && !$0.isLoopback }
     let addresses =
       settings.ownGroups.filter { $0.delivery.link != nil }.flatMap(\.virtualAddresses).map(\.address) + own
@@ -43,7 +43,7 @@ final class ConflictWatch: Sendable {
 
   /// Begins to listen. To be called once.
   ///
-  /// - Parameter report: Takes what is heard, on the watch's thread.
+  /// - Parameter report: Receives the detected conflicts, on the watch's thread.
   func start(report: @escaping @Sendable ([AddressConflict]) -> Void) {
     SideThread.start { [self] in
       var known: Set<HardwareAddress> = []
@@ -74,7 +74,7 @@ final class ConflictWatch: Sendable {
     }
   }
 
-  /// How long it does not listen after it has heard something: the more there is, the longer.
+  /// The shortest pause after reading address claims. The pause doubles while claims keep arriving.
   private static let shortestPause: Duration = .milliseconds(20)
   private static let longestPause: Duration = .milliseconds(640)
 }

@@ -1,6 +1,6 @@
-// The agent's connection to its guardian: what is to be done should the agent die, a beat at every interval, and a
-// new guardian when the present one dies or stops reading. The heartbeat loop only ever sends one packet without
-// waiting; everything that takes time happens on a thread of its own.
+// The agent's connection to its guardian. It sends the cleanup plan for the agent's death and a beat at every interval,
+// and replaces a guardian that dies or stops reading. The heartbeat loop only sends one packet without blocking; all
+// slow work happens on a separate thread.
 
 import Base
 import Glibc
@@ -16,12 +16,12 @@ package final class GuardianLink: Sendable {
     var guardian: PeerProcess
     var began: Instant
     var replacements = 0
-    /// Whether the guardian reads.
+    /// Tracks whether the guardian keeps reading its messages.
     var backlog = SendBacklog()
-    /// How many addresses it has to take away.
+    /// The number of addresses in the guardian's cleanup plan.
     var addresses = 0
     var isResting = false
-    /// The last beat, for a new guardian, and the room for the next one.
+    /// The last encoded beat, which is resent to a new guardian. The buffer is reused for the next beat.
     var beat: [UInt8] = []
   }
 
@@ -30,9 +30,9 @@ package final class GuardianLink: Sendable {
   /// Whether a supervisor restarts the guardian, together with this agent.
   private let isSupervised: Bool
   private let state: Mutex<State>
-  /// Locked while it is being sent, so that the parts of two never mix.
+  /// The guardian's cleanup plan. It stays locked while it is sent, so that the messages of two plans never interleave.
   private let plan = Mutex<CleanupPlan?>(nil)
-  /// What the guardian reported of the incarnation before this one, if that died.
+  /// The guardian's report on the previous agent, if that agent crashed.
   package let crashReport: CrashReport?
 
   /// - Parameters:
@@ -46,8 +46,8 @@ package final class GuardianLink: Sendable {
     crashReport = Self.crashReport(from: channel)
   }
 
-  /// Looks for the crash report in all that the guardian said before it started this process. One of a later release
-  /// may say more than this one knows.
+  /// Returns the crash report among the messages that the guardian queued before starting this process. Unknown
+  /// messages, as from a newer guardian, are skipped.
   private static func crashReport(from channel: Channel) -> CrashReport? {
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Message.maximumSize, alignment: 8)
     defer { buffer.deallocate() }
@@ -68,20 +68,20 @@ package final class GuardianLink: Sendable {
   ///
   /// - Parameters:
   ///   - manager: The service manager, whose watchdog may be what kills a guardian.
-  ///   - report: Gets news of guardians, on the link's thread.
+  ///   - report: Called on the link's thread when the guardian is replaced or missing.
   package func begin(under manager: ServiceManager? = nil, report: @escaping @Sendable (GuardianNews) -> Void) {
     SideThread.start { [self] in watch(manager, report) }
   }
 
   // MARK: Reports
 
-  /// Says that the agent lives; on the heartbeat loop, at every interval and when the obituaries change. One packet is
-  /// sent without waiting. A guardian that has not read for a second is killed, to be replaced.
+  /// Tells the guardian, without blocking, that the agent is alive. Called on the heartbeat loop at every interval and
+  /// when the death notices change. A guardian that has not read for a second is killed, to be replaced.
   ///
   /// - Parameters:
   ///   - holds: Whether any address is held.
   ///   - due: The end of the lease: if there is no further beat by then, the agent counts as hung.
-  ///   - obituaries: What is to be sent should the agent die.
+  ///   - obituaries: The death notices that the guardian sends if the agent dies.
   package func beat(holds: Bool, due: Instant, obituaries: [Obituary]) {
     state.withLock { state in
       guard !state.isResting else { return }
@@ -95,8 +95,8 @@ package final class GuardianLink: Sendable {
     }
   }
 
-  /// Says what is to be done should the agent die, to this guardian and all later ones. May wait for the guardian to
-  /// read, at most two seconds.
+  /// Sends the cleanup plan for the agent's death to this guardian and all later ones. May wait up to two seconds for
+  /// the guardian to read.
   package func setPlan(_ new: CleanupPlan) {
     state.withLock { $0.addresses = new.addresses.count }
     plan.withLock { plan in
@@ -118,8 +118,8 @@ package final class GuardianLink: Sendable {
     }
   }
 
-  /// Says that the agent leaves in order and holds nothing any more: its end is no death then, and nothing is said
-  /// after this.
+  /// Tells the guardian that the agent is stopping cleanly and holds no VIPs, so that its exit is not treated as a
+  /// crash. No beats are sent afterwards.
   package func rest() {
     var bytes: [UInt8] = []
     Message.resting.encode(into: &bytes)
@@ -144,8 +144,8 @@ package final class GuardianLink: Sendable {
     }
   }
 
-  /// Puts a new guardian in the place of one that died, and lets it know what the old one knew. Or has the agent stop,
-  /// where a supervisor does the replacing.
+  /// Starts a new guardian after the old one has died, and resends the cleanup plan and the last beat. Stops the agent
+  /// instead if a supervisor restarts both.
   private func replace(_ backoff: inout Backoff, _ manager: ServiceManager?, _ report: @Sendable (GuardianNews) -> Void)
   {
     let noticed = BootClock.now
@@ -185,7 +185,7 @@ package final class GuardianLink: Sendable {
     }
   }
 
-  /// Why the agent ends with its guardian; nil if it starts another one.
+  /// Returns why the agent must exit after its guardian's death, or nil if it should start a new guardian.
   private func reasonToExit(under manager: ServiceManager?) -> String? {
     if isSupervised { return "the agent hands over and exits, so that its supervisor restarts both" }
     // An agent that went on would take its groups back, only to be killed without a death notice.

@@ -1,4 +1,4 @@
-// What a daemon has to itself on its host. The kernel takes it back when the process ends, however that happens.
+// The locks that keep daemons on one host apart. The kernel releases them when the process ends, however that happens.
 
 import Base
 import Election
@@ -8,7 +8,7 @@ import Logging
 import Settings
 import System
 
-/// Why a daemon may not begin beside another one.
+/// Why a daemon cannot start alongside another one.
 enum InstanceLockError: Error, CustomStringConvertible {
   /// Another daemon takes part in the same cluster here.
   case sameCluster(String, process: pid_t)
@@ -18,7 +18,7 @@ enum InstanceLockError: Error, CustomStringConvertible {
   case sameAddress(OtherGates.Conflict)
   case system(SystemError)
 
-  /// Whether the other daemon's end would mend it.
+  /// Whether the error may go away when the other daemon exits.
   var mayPass: Bool {
     switch self {
     case .sameCluster, .sameStateDirectory: true
@@ -40,7 +40,7 @@ enum InstanceLockError: Error, CustomStringConvertible {
   }
 }
 
-/// The name of the cluster and the state directory, kept from all other daemons of this host.
+/// An exclusive lock on the cluster's name and the state directory, against all other daemons on this host.
 struct InstanceLock: ~Copyable {
   private let name: ExclusiveName?
   private let directory: OwnedDescriptor
@@ -50,10 +50,10 @@ struct InstanceLock: ~Copyable {
 
   /// Takes both locks, waiting for an exiting predecessor if needed. A failure leaves the host untouched.
   ///
-  /// - Parameter directories: Where the daemon keeps its files, made if need be; the state's is the last one.
+  /// - Parameter directories: The daemon's directories, which are created if needed. The last is the state directory.
   init(_ settings: ClusterSettings, directories: [String], _ logger: Logger) throws(InstanceLockError) {
     let deadline = BootClock.now + Self.timeout
-    // First of all: the directories of another daemon may belong to a user of its own, and are to stay with it.
+    // The name is locked first, so that the directories of another running daemon, and their owner, stay untouched.
     var holder: pid_t?
     let name = try Self.retry(until: deadline, while: \.mayPass) { () throws(InstanceLockError) in
       try Self.take(settings, &holder, logger)
@@ -73,9 +73,9 @@ struct InstanceLock: ~Copyable {
     self.name = name
   }
 
-  /// Tries again for as long as another daemon has what is wanted.
+  /// Retries `take` until the deadline while another daemon holds the resource.
   ///
-  /// - Parameter mayPass: Whether the other daemon's end would mend an error.
+  /// - Parameter mayPass: Whether an error may go away when the other daemon exits.
   static func retry<Lock: ~Copyable, Failure: Error>(
     until deadline: Instant,
     while mayPass: (Failure) -> Bool,
@@ -91,7 +91,7 @@ struct InstanceLock: ~Copyable {
     }
   }
 
-  /// Binds ports, which a predecessor that has given up the lock keeps until its process has ended.
+  /// Binds ports, retrying on EADDRINUSE: a previous daemon keeps its ports until it exits, even after it has unlocked.
   static func bind<Sockets, Failure: Error>(
     _ cause: (Failure) -> SystemError,
     _ open: () throws(Failure) -> Sockets
@@ -115,7 +115,7 @@ struct InstanceLock: ~Copyable {
         holder = ExclusiveName.trustedHolder(of: settings.gateName) ?? (isPortTaken ? 0 : nil)
       }
       if let holder { throw .sameCluster(settings.cluster, process: holder) }
-      // Any user may have taken the name. That must not keep the addresses from answering.
+      // Any local user can take the name, so an untrusted holder must not keep this daemon from serving its VIPs.
       logger.warning(
         "cannot tell whether another batond is running for cluster \(settings.cluster) on this host: \(error)"
       )

@@ -1,4 +1,4 @@
-// News of the host's network, on a thread of their own.
+// Reads netlink events about links, addresses and routes on a separate thread.
 
 import Glibc
 import Journal
@@ -6,19 +6,19 @@ import LinuxNetwork
 import Synchronization
 import System
 
-/// Waits for news from the kernel for as long as the process lives.
+/// Waits for netlink events for as long as the process lives.
 final class NetworkWatch: Sendable {
-  /// What it begins with; its thread takes it.
+  /// The netlink monitor, stored here until the watch's thread takes it over.
   private let monitor: Mutex<NetworkMonitor?>
 
-  /// - Parameter monitor: No event since its creation is missed.
+  /// - Parameter monitor: An open netlink monitor. All events since its creation are reported.
   init(_ monitor: consuming sending NetworkMonitor) {
     self.monitor = Mutex(consume monitor)
   }
 
-  /// Begins to wait. To be called once.
+  /// Starts the watch's thread. Call it only once.
   ///
-  /// - Parameter report: Takes the news, on the watch's thread.
+  /// - Parameter report: Receives the events, on the watch's thread.
   func start(_ journal: JournalService, report: @escaping @Sendable ([NetworkEvent]) -> Void) {
     SideThread.start { [self] in
       guard var monitor = monitor.withLock({ $0.take() }) else { return }
@@ -29,7 +29,7 @@ final class NetworkWatch: Sendable {
           let events = try monitor.readEvents()
           if !events.isEmpty { report(events) }
         } catch {
-          // The socket is of no use any more. A new one, and the tables read anew, make up for what was missed.
+          // The netlink socket is unusable. Open a new one, and report an overflow so that the tables are reread.
           journal.warn("\(error)")
           sleep(1)
           guard let fresh = try? NetworkMonitor() else { continue }

@@ -9,7 +9,7 @@ import NIOCore
 import Settings
 import System
 
-/// The kernel's tables as the node begins with them, and the changes since.
+/// The host's links and addresses at startup, and the watch that reports later changes.
 struct OpenedHost: Sendable {
   let guardian: GuardianLink
   let kernel: Kernel
@@ -18,7 +18,7 @@ struct OpenedHost: Sendable {
   let addresses: [InstalledAddress]
   let isRealtime: Bool
 
-  /// - Parameter memory: What an earlier incarnation left.
+  /// - Parameter memory: The state file of the previous incarnation.
   init(
     _ configuration: NodeConfiguration,
     _ memory: StateFile,
@@ -34,7 +34,7 @@ struct OpenedHost: Sendable {
     if isRealtime { kernel.perform { _ = Realtime.raiseThread() } }
     Self.removeRouting(configuration.settings, memory, kernel, process.logger)
     try Self.removeForgotten(configuration.settings, memory, kernel, process.logger)
-    // Before the tables are read, so that nothing is missed in between.
+    // The monitor is opened before the tables are read, so that no change in between is missed.
     news = NetworkWatch(try NetworkMonitor())
     links = try kernel.links()
     addresses = try kernel.addresses()
@@ -52,7 +52,7 @@ struct OpenedHost: Sendable {
     }
   }
 
-  /// Has the heartbeat loop run before ordinary threads. Whether that is permitted.
+  /// Gives the heartbeat loop real-time priority and locks the process's memory. Returns whether both were permitted.
   private static func raise(_ loop: any EventLoop, _ logger: Logger) -> Bool {
     let refusals = [
       (try? loop.submit { Realtime.raiseThread() }.wait()) ?? nil, Realtime.lockMemory(),
@@ -61,8 +61,8 @@ struct OpenedHost: Sendable {
     return refusals.isEmpty
   }
 
-  /// Takes away what an earlier incarnation may have left and the configuration does not mention any more; what it does
-  /// mention, the groups themselves take away. Only addresses with Baton's tag are touched.
+  /// Removes an earlier incarnation's VIPs that are no longer configured; the groups remove the configured ones. Only
+  /// addresses with Baton's tag are touched.
   private static func removeForgotten(
     _ settings: ClusterSettings,
     _ memory: StateFile,

@@ -51,7 +51,7 @@ struct OtherGates {
     }
   }
 
-  /// Each gate that guards one of these addresses, with the first of them.
+  /// Returns each newly seen gate that guards one of these addresses, with the first such address.
   private mutating func overlaps(with addresses: [VirtualAddress]) -> [(gate: String, address: VirtualAddress)] {
     let others = (try? gate.others()) ?? []
     defer { known = others }
@@ -62,7 +62,7 @@ struct OtherGates {
 }
 
 extension ClusterSettings {
-  /// The name of the gate of this cluster, which also stands for its daemon on this host.
+  /// The name of this cluster's gate, which is also the name of its daemon's instance lock.
   var gateName: String { LeaseGate.name(ofCluster: cluster) }
 
   /// The virtual addresses that this node may ever answer for.

@@ -1,4 +1,4 @@
-// Probes wait for their turn when too many are under way at once. Verdicts come later then than they could.
+// Probes are queued when too many run at once, which delays their verdicts.
 
 import Journal
 import NIOCore
@@ -28,7 +28,7 @@ struct ProbeLoadWatch {
     }
   }
 
-  /// Ends it. Once this returns, the probes are not asked any more.
+  /// Stops the watch. Once this returns, the probe runner is no longer queried.
   func stop() throws {
     let isStopped = eventLoop.makePromise(of: Void.self)
     task.cancel(promise: isStopped)

@@ -1,4 +1,4 @@
-// How the agent comes by the processes that speak with probed services and with routers.
+// Starts the sandboxed prober and BGP speaker processes.
 
 import CLinux
 import Glibc
@@ -8,10 +8,10 @@ import System
 extension Program {
   func startProber() throws(Errno) -> StartedProber { try start(.prober, asking: .prober, with: nil) }
 
-  /// - Parameter timer: The timer of the lease.
+  /// - Parameter timer: The descriptor of the timer that expires with the lease.
   func startSpeaker(timer: Int32) throws(Errno) -> StartedProber { try start(.speaker, asking: .speaker, with: timer) }
 
-  /// Starts a process: by the helper as a user of its own, and where none answers as the one that this process is.
+  /// Starts a process through the helper, as a dedicated user. If no helper answers, starts it as the agent's user.
   private func start(_ role: Role, asking request: HelperRequest, with other: Int32?) throws(Errno) -> StartedProber {
     if let connection = try? HelperLink.connect() {
       guard let stream = try connection.ask(request, other.map { [$0] } ?? []).first else { throw Errno(code: EPROTO) }
@@ -26,7 +26,7 @@ extension Program {
       let pid: pid_t = if let other { try start(as: role, ends[1], other) } else { try start(as: role, ends[1]) }
       return StartedProber(stream: ends[0]) {
         kill(pid, SIGKILL)
-        // The caller must go on even if the process survives.
+        // The child is reaped on another thread, so that the caller does not block if it survives SIGKILL.
         SideThread.start { while waitpid(pid, nil, 0) < 0 && errno == EINTR {} }
       }
     } catch {

@@ -19,7 +19,7 @@ struct RunningHost {
   private let isGated: Bool
   private let load: ProbeLoadWatch
 
-  /// Arms the guardian, and has changes of the network and results of probes reach the node.
+  /// Sends the guardian its cleanup plan, and routes network events and probe results to the node.
   init(
     _ host: OpenedHost,
     _ node: NIOLoopBound<LocalNode>,
@@ -28,7 +28,7 @@ struct RunningHost {
     _ services: Services
   ) {
     (self.host, self.isGated) = (host, isGated)
-    // Not before the node runs: an agent that could not start is not to be restarted.
+    // The guardian gets its plan only once the node runs, so that it does not restart an agent that failed to start.
     host.guardian.setPlan(Self.plan(settings, host, isGated: isGated))
     host.news.start(services.journal) { events in node.execute { $0.networkChanged(events) } }
     services.balancing.watchVerdicts { groups in node.execute { $0.driver.handle(.serversProbed(groups)) } }
@@ -66,7 +66,7 @@ struct RunningHost {
     probes.stop()
   }
 
-  /// What the guardian is to do should this process die or hang.
+  /// Returns the cleanup that the guardian performs if this process dies or hangs.
   private static func plan(_ settings: ClusterSettings, _ host: OpenedHost, isGated: Bool) -> CleanupPlan {
     var plan = CleanupPlan(
       addresses: settings.groups.flatMap(\.virtualAddresses),
@@ -74,7 +74,7 @@ struct RunningHost {
       timeout: Watch.timeout(for: settings.timing),
       isRealtime: host.isRealtime
     )
-    // The kernel goes on telling others of connections: they need that now.
+    // The plan leaves IPVS connection sync running, because the other nodes need it most after the agent's death.
     plan.routing = settings.groups.flatMap(\.resources)
     return plan
   }

@@ -1,5 +1,5 @@
-// Notifies systemd how the service is (sd_notify(3)): ready, reloading, stopping, one line of status, and, from the
-// very loop that sends heartbeats, that it is alive: if that loop hangs, systemd's watchdog notices.
+// Reports the service's state to systemd (sd_notify(3)): ready, reloading, stopping and one line of status. The
+// watchdog is fed from the heartbeat loop, so that systemd notices if that loop hangs.
 
 import Base
 import CLinux
@@ -18,14 +18,14 @@ package struct ServiceManager: Sendable {
 
   private let descriptor: Int32
   private let watchdog: Watchdog?
-  /// How often the watchdog wants to hear from us: half of its timeout; nil when it is off.
+  /// How often systemd's watchdog must be fed, which is half of its timeout; nil if the watchdog is off.
   package let watchdogInterval: Duration?
 
   /// Connects to the socket that the environment names.
   package init() {
     descriptor = getenv("NOTIFY_SOCKET").map { Self.connect(to: String(cString: $0)) } ?? -1
     let timeout = getenv("WATCHDOG_USEC").flatMap { Int64(String(cString: $0)) } ?? 0
-    // Meant for another process if it names one.
+    // If WATCHDOG_PID names another process, the watchdog does not apply to this one.
     let isForUs = getenv("WATCHDOG_PID").map { Int32(String(cString: $0)) == getpid() } ?? true
     watchdogInterval = timeout > 0 && isForUs ? .microseconds(timeout / 2) : nil
     let isWatched: Bool = descriptor >= 0 && watchdogInterval != nil
@@ -39,7 +39,7 @@ package struct ServiceManager: Sendable {
     return Instant(nanoseconds: Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
   }
 
-  /// Whether anybody is notified.
+  /// Whether this process is connected to a service manager's notification socket.
   var isThere: Bool { descriptor >= 0 }
 
   /// Whether the watchdog has lately gone unfed for so long that the service may be about to be killed.
@@ -53,9 +53,9 @@ package struct ServiceManager: Sendable {
 
   func ready() { notify("READY=1") }
   func stopping() { notify("STOPPING=1") }
-  /// The stop may take so long from now.
+  /// Asks systemd to allow the stop this much more time, counted from now.
   func extendTimeout(_ time: Duration) { notify("EXTEND_TIMEOUT_USEC=\(time.nanoseconds / 1000)") }
-  /// Another process than before is the one to be signalled.
+  /// Tells systemd the PID of the service's main process, to which it sends its signals.
   func mainProcess(_ pid: pid_t) { notify("MAINPID=\(pid)") }
   func status(_ text: String) { notify("STATUS=\(text)") }
 

@@ -1,4 +1,4 @@
-// What people and service managers ask of a daemon by signals.
+// The signals by which operators and service managers control the daemon.
 
 import Glibc
 
@@ -10,10 +10,10 @@ struct Signals {
     case stop(sender: pid_t)
     /// SIGHUP: read the configuration again.
     case reload
-    /// SIGUSR2: another thread has left something for this one.
+    /// SIGUSR2: another thread has queued a request for the main thread.
     case wake
 
-    /// Nil for a signal that is no order.
+    /// Returns nil for a signal that is not one of these commands.
     fileprivate init?(_ signal: Int32, _ info: siginfo_t) {
       switch signal {
       case SIGTERM, SIGINT: self = .stop(sender: info._sifields._kill.si_pid)
@@ -36,7 +36,7 @@ struct Signals {
     return Signals(set: set)
   }
 
-  /// Waits for orders and carries them out until `finish`.
+  /// Waits for signals and passes each to `carryOut`, until `finish` is called.
   func obey(_ carryOut: (Order) -> Void) {
     var set = set
     while true {
@@ -48,7 +48,7 @@ struct Signals {
     }
   }
 
-  /// The next order, if one comes within this many seconds.
+  /// Waits for the next signal. Returns nil if none arrives within this many seconds.
   func next(within seconds: Int) -> Order? {
     var set = set
     var timeout = timespec(tv_sec: seconds, tv_nsec: 0)
@@ -57,10 +57,10 @@ struct Signals {
     return Order(signal, info)
   }
 
-  /// Has `obey` carry out `wake`. Any thread may call this.
+  /// Wakes the main thread, so that it handles its queued requests. Any thread may call this.
   static func wake() { kill(getpid(), SIGUSR2) }
 
-  /// Ends `obey`.
+  /// Makes the main thread's signal loop, `obey`, return.
   static func finish() {
     kill(getpid(), SIGUSR1)
   }

@@ -12,7 +12,7 @@ import Logging
 import Supervision
 import System
 
-/// The time before there is a configuration. Used on the main thread.
+/// The startup phase before a configuration is loaded. Used on the main thread.
 struct Startup {
   /// The path of the configuration file.
   let path: String
@@ -22,11 +22,11 @@ struct Startup {
   /// Nil for a witness.
   var guardian: GuardianLink?
 
-  /// Reads the configuration, once this host has a name that is in it.
+  /// Loads the configuration, waiting until the host name matches one of its nodes.
   ///
   /// - Parameter read: Reads all files for a host of that name.
-  /// - Returns: Nil when the agent was told to stop before that.
-  /// - Throws: Every other mistake in the files.
+  /// - Returns: Nil if the agent was told to stop while waiting.
+  /// - Throws: Any configuration error other than an unknown host name.
   func load<Loaded>(
     _ read: (_ hostName: String) throws(ConfigurationErrors) -> Loaded
   ) throws(AgentError) -> Loaded? {
@@ -64,14 +64,14 @@ struct Startup {
     manager.status("Waiting: no node matches the host name \(quoted(name))")
   }
 
-  /// Waits for another host name, or for the order to read the files again.
+  /// Waits until the host name changes, or a reload or stop signal arrives.
   ///
-  /// - Returns: Whether to go on.
+  /// - Returns: False if the agent was told to stop.
   private func awaitNews(since name: String) throws(AgentError) -> Bool {
     while HostName.current == name {
       manager.alive()
       if let guardian {
-        // Only the guardian forwards a stop signal. The service manager restarts both.
+        // Without its guardian the agent would get no stop signal, so it exits, and the service manager restarts both.
         guard getppid() == guardian.pid else { throw .system("the guardian ended while batond waited for a host name") }
         guardian.beat(holds: false, due: BootClock.now + Watch.beginningTime, obituaries: [])
       }

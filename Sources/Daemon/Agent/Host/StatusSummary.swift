@@ -1,11 +1,11 @@
-// How the groups stand in one line, as `systemctl status` shows it.
+// The one-line summary of the groups' states that `systemctl status` shows.
 
 import Control
 import ControlServer
 import Journal
 import NIOCore
 
-/// Shows a service manager how the groups stand, soon after one has changed. Used on the control loop only.
+/// Sends the groups' states to the service manager shortly after each transition. Used on the control loop only.
 final class StatusSummary: Sendable {
   private let status: StatusService
   private let manager: ServiceManager

@@ -1,10 +1,10 @@
-// Announcements for thousands of addresses would flood a switch, whose processor sees each broadcast. So there are only
-// so many in a slot of time, and the rest waits for its turn. But a takeover is urgent: there, one frame for each
-// address goes out at once.
+// Rate-limits gratuitous ARP and neighbour advertisements. Thousands at once would flood a switch, whose CPU sees each
+// broadcast, so each time slot has a limit and the rest is queued. A takeover is urgent, so it sends one frame for each
+// address at once.
 
 import Base
 
-/// The announcements that wait. Pure.
+/// The queue of rate-limited VIP announcements. Does no I/O.
 struct AnnouncementQueue {
   /// Some addresses of a group that are to be announced.
   struct Round: Hashable {
@@ -12,36 +12,36 @@ struct AnnouncementQueue {
     var addresses: [VirtualAddress]
   }
 
-  /// What becomes of a round now.
+  /// How a newly added round of announcements is handled.
   enum Decision: Hashable {
-    /// It is sent whole.
+    /// The whole round is sent immediately.
     case send
-    /// One frame is sent for each address. The rest waits.
+    /// One frame is sent immediately for each address, and the full announcement is queued.
     case sendFirstFrames
-    /// It waits, or its predecessor does, which will do.
+    /// The round is queued, or is covered by an earlier round of the group that is still queued.
     case wait
   }
 
-  /// The length of a slot, and the most addresses in one.
+  /// The length of a time slot, in which at most `slotSize` addresses are announced.
   static let slot: Duration = .milliseconds(10)
   static let slotSize = 32
 
-  /// What waits, by group, and the number of its place in line.
+  /// Each group's queued addresses, and the number of its position in the queue.
   private var waiting: [WireID: (addresses: ArraySlice<VirtualAddress>, place: Int)] = [:]
   /// Queue positions not reached yet. A position that its group has left is skipped.
   private var line: ArraySlice<(group: WireID, place: Int)> = []
   private var places = 0
   private var sent = 0
 
-  /// Takes a round.
+  /// Adds a round of announcements, and returns whether to send it now.
   ///
-  /// - Parameter isFirst: Whether the neighbours may know another host.
+  /// - Parameter isFirst: Whether the neighbours' caches may still point to another host, as after a takeover.
   mutating func add(_ round: Round, isFirst: Bool) -> Decision {
     if waiting.isEmpty, sent + round.addresses.count <= Self.slotSize {
       sent += round.addresses.count
       return .send
     }
-    // Those of a takeover that were announced before are outdated, too.
+    // A takeover replaces the group's queued round, because the addresses announced so far must be announced again.
     if isFirst || waiting[round.group] == nil {
       places += 1
       waiting[round.group] = (round.addresses[...], places)
@@ -50,7 +50,7 @@ struct AnnouncementQueue {
     return isFirst ? .sendFirstFrames : .wait
   }
 
-  /// Begins the next slot; what is to be sent in it. Nil when nothing was sent in the last one: none is needed then.
+  /// Starts the next time slot and returns the rounds to send in it. Returns nil if the queue has become idle.
   mutating func nextSlot() -> [Round]? {
     guard sent > 0 || !waiting.isEmpty else { return nil }
     sent = 0

@@ -1,5 +1,5 @@
-// Between the node and the prober, which speaks with etcd: claims go there, and what comes of them comes back as
-// inputs. That one does not need the key, and etcd's bytes never reach a process that has it.
+// Connects the node to the prober process, which talks to etcd. Lock claims go to the prober, and the results come back
+// as inputs. The prober does not need the cluster key, so etcd's bytes never reach a process that has it.
 
 import Base
 import ConfigFile
@@ -11,7 +11,7 @@ import Probes
 import Settings
 import Synchronization
 
-/// Passes on what a node and its arbiter have to say to each other. Any thread may use it.
+/// Relays messages between the node and its etcd arbiter. Any thread may use it.
 final class ArbiterService: Sendable {
   private struct State {
     var claims: [LockRequest] = []
@@ -30,14 +30,14 @@ final class ArbiterService: Sendable {
     (self.note, self.warn) = (note, warn)
   }
 
-  /// How the arbiter does; nil where there is none, or before it was asked.
+  /// The arbiter's last known state; nil if there is no arbiter, or before its first report.
   var current: ArbiterState? { state.withLock(\.arbiter) }
 
   /// Connects the probe runner, which talks to etcd.
   ///
   /// - Parameters:
   ///   - incarnation: The boot id of this agent.
-  ///   - predecessor: That of the last one since the host's boot.
+  ///   - predecessor: The boot id of the previous agent, if one ran since the host booted.
   func connect(
     _ probes: ProbeRunner,
     _ configuration: NodeConfiguration,
@@ -53,7 +53,7 @@ final class ArbiterService: Sendable {
     configure(configuration)
   }
 
-  /// Takes a configuration that has come into force.
+  /// Passes a newly applied configuration's etcd settings on to the prober.
   func configure(_ configuration: NodeConfiguration) {
     state.withLock { state in
       let settings = configuration.settings
@@ -70,7 +70,7 @@ final class ArbiterService: Sendable {
     }
   }
 
-  /// Has the arbiter know what the node wants.
+  /// Sends the prober the etcd locks that the node wants to hold.
   func claim(_ claims: [LockRequest]) {
     state.withLock { state in
       state.claims = claims
@@ -90,8 +90,8 @@ final class ArbiterService: Sendable {
 }
 
 extension EtcdSettings {
-  /// The same with the members in the order in which this node asks them. One on its own host is there for as long as
-  /// it is, and one on another node's host falls silent with that one, just when it is needed.
+  /// Returns these settings with the etcd endpoints in the order to try them. A member on this host comes first, since
+  /// it is up whenever this node is. A member on a peer's host comes last, since it fails with that peer.
   fileprivate func ordered(for settings: ClusterSettings) -> EtcdSettings {
     let own = settings.node.addresses
     let others = settings.peers.flatMap { settings.nodes[$0].addresses }

@@ -4,16 +4,16 @@
 import Election
 import NIOCore
 
-/// The events of a turn, which are noted when it is over. Used on the heartbeat loop only.
+/// Collects events, and logs them together after the current event loop task. Used on the heartbeat loop only.
 final class EventBatch {
   private let note: ([Event]) -> Void
   private var events: [Event] = []
   /// How many batches have followed each other without a pause, and when the last one was due.
   private var row = (count: 0, end: NIODeadline.distantPast)
 
-  /// A few groups do not have so many turns in a row.
+  /// After this many batches in quick succession, events are collected for longer. A few groups never cause so many.
   static let longRow = 16
-  /// What ends a row, and for how long the events of a long one are collected.
+  /// The gap that ends a run of batches, and also how long events are collected during a long run.
   static let pause = TimeAmount.milliseconds(20)
 
   init(_ note: @escaping ([Event]) -> Void) { self.note = note }
@@ -29,7 +29,7 @@ final class EventBatch {
     eventLoop.scheduleTask(deadline: row.end) { bound.value.flush() }
   }
 
-  /// Notes them now.
+  /// Writes the collected events to the journal immediately.
   func flush() {
     if !events.isEmpty { note(events) }
     events = []

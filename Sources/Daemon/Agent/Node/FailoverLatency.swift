@@ -1,4 +1,4 @@
-// How long groups took to come here: the time in which clients had no answer, as far as one node can tell.
+// Measures how long groups took to move to this node, which is the clients' outage as far as one node can tell.
 
 import Base
 import Control
@@ -16,14 +16,14 @@ struct FailoverLatency: Sendable {
   private var underWay: [WireID: Arrival] = [:]
   /// The groups whose takeover is provisional, with its duration once that is known. It counts if the move becomes final.
   private var provisional: [WireID: [Duration]] = [:]
-  /// From masters that died.
+  /// The durations of takeovers from masters that died.
   private(set) var failovers = Histogram()
-  /// From masters that handed over.
+  /// The durations of planned handovers to this node.
   private(set) var handovers = Histogram()
 
-  /// Takes what happened.
+  /// Starts, confirms or cancels a group's measurement according to an event.
   ///
-  /// - Parameter lastHeard: When a peer's agent last spoke.
+  /// - Parameter lastHeard: Returns when the named peer's agent was last heard.
   mutating func note(_ event: Event, at now: Instant, lastHeard: (String) -> Instant?) {
     if case .rideThrough(let group, _, let step) = event { return note(step, of: WireID(name: group)) }
     guard case .transition(let group, _, let state, _, let reason) = event else { return }
@@ -46,7 +46,7 @@ struct FailoverLatency: Sendable {
     }
   }
 
-  /// The neighbours are told where the addresses are.
+  /// Ends a group's measurement, because its VIPs are being announced.
   mutating func noteAnnouncement(of group: WireID, at now: Instant) {
     guard !underWay.isEmpty, let arrival = underWay.removeValue(forKey: group) else { return }
     let span: Duration = now - arrival.since

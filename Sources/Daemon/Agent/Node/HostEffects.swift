@@ -1,4 +1,4 @@
-// How each effect is carried out on this host: which part does it, and how its answer comes back.
+// Dispatches each of the node's effects to the part of the host that carries it out, and routes the results back.
 
 import Base
 import Control
@@ -9,7 +9,7 @@ import Probes
 import Settings
 import System
 
-/// Carries out what a serving node wants done to its host. Used on the heartbeat loop only.
+/// Carries out a serving node's effects on its host. Used on the heartbeat loop only.
 final class HostEffects {
   let transport: HeartbeatTransport
   let network: HostNetwork
@@ -27,16 +27,16 @@ final class HostEffects {
   let healthPorts: HealthPorts
   private let providers: HostProviders
   private let programs: HostPrograms
-  /// Without `lease` and `network`, which change the gate: their place in each sequence matters.
+  /// The host's services, except `lease` and `network`. Those change the gate, so they are called explicitly in order.
   let parts: [any HostService]
   /// Nil until the probes run.
   var probes: ProbeRunner?
   private let kernel: Kernel
   private let services: Services
   private var obituaries = Obituaries()
-  /// How long groups took to come here.
+  /// How long failovers and handovers to this node took.
   private(set) var latency = FailoverLatency()
-  /// The end of the lease that the guardian knows of.
+  /// The lease expiry last sent to the guardian.
   private var beatUntil: Instant?
 
   init(
@@ -74,7 +74,7 @@ final class HostEffects {
     defer { providers.follow(effect, for: driver) }
     defer { skipStaleHooks(after: effect, for: driver) }
     switch effect {
-    // The runner keeps the limit, and the driver answers. `NodeEffects` does the rest, for a witness too.
+    // These are handled elsewhere: `limit` by the runner, `answer` by the driver, and the rest by `NodeEffects`.
     case .limit, .answer, .send, .keepTerm, .keepMasterTerm, .keepRole, .keepHandoverOnly, .keepInterval, .keepVoters,
       .keepMaintenance, .keepHandover, .keepIncumbency:
       break
@@ -166,18 +166,19 @@ final class HostEffects {
 
   private func beat(until: Instant, isHolding: Bool, for driver: NodeDriver) -> LeaseLoss? {
     speaker.renew(until: until, for: driver)
-    // By then the kernel has closed the gate, too.
+    // The guardian's deadline is one kernel tick after the lease ends, when the kernel has closed the gate too.
     guardian.beat(
       holds: isHolding,
       due: until + Timing.kernelTick,
       obituaries: obituaries.all + routers.obituaries(of: driver)
     )
-    // The first with a new end follows a heartbeat.
+    // The gate is checked only when the lease's end has moved, which happens once after each heartbeat.
     defer { beatUntil = until }
     return until == beatUntil ? nil : lease.look(due: until)
   }
 
-  /// The next state's hook cannot tell the queue that a group has gone: there may be none, or it may wait for a drain.
+  /// Dequeues pending `master` hooks once this node has given up a group. The next state's hook cannot trigger that,
+  /// since it may not exist or may wait for a drain.
   private func skipStaleHooks(after effect: Effect, for driver: NodeDriver) {
     switch effect {
     case .journal(.transition(let group, .master, _, _, _)): services.hooks.skipMasterHooks(of: WireID(name: group))
@@ -193,16 +194,16 @@ final class HostEffects {
     probes?.askAfresh(names.map { ProbeKey(group: group, probe: $0) })
   }
 
-  /// Takes a configuration that is about to come into force.
+  /// Passes a configuration to the host's services before the node applies it.
   func reconfigure(_ settings: ClusterSettings) {
     for part in parts { part.configure(settings) }
-    // Peers and paths may have changed. The next heartbeats bring new ones.
+    // Peers and paths may have changed. The next heartbeats produce new death notices.
     obituaries.removeAll()
   }
 }
 
 extension NIOLoopBound {
-  /// Does something with the value, later, on its loop; any thread may ask for that.
+  /// Schedules `work` with the value on the value's event loop. Any thread may call this.
   func execute(_ work: @escaping @Sendable (Value) -> Void) {
     eventLoop.execute { work(value) }
   }

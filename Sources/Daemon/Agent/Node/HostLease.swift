@@ -1,9 +1,9 @@
-// The lease as this host's kernel keeps it: what the node decides becomes a gate in nf_tables, and what the kernel
-// answers becomes the node's input.
+// Enforces the node's lease in the kernel: the node's decisions become the gate in nf_tables, and the kernel's answers
+// become the node's inputs.
 //
-// Every time that goes to the kernel is what is left until the end that the node decided on, so that whatever came in
-// between, a busy loop or a night's suspend, only makes it shorter. A tick is added, because the kernel rounds down
-// twice (Election, `Timing.gateTime`).
+// Every timeout sent to the kernel is the time left until the end that the node decided on, so a delay, whether a busy
+// loop or a night's suspend, only shortens it. A tick is added, because the kernel rounds down twice (Election,
+// `Timing.gateTime`).
 
 import Base
 import ControlServer
@@ -13,13 +13,13 @@ import LinuxNetwork
 import Settings
 import System
 
-/// Keeps the gate. Used on the heartbeat loop only.
+/// Maintains the gate, the nf_tables rules that block the VIPs when the lease expires. Used on the heartbeat loop only.
 final class HostLease {
   let state: GateState
   let renewer: LeaseRenewer
-  /// Whether the last agent's gate still stood. A clean stop removes it, and so does a reboot.
+  /// Whether the previous agent's gate was still installed. A clean stop removes it, and so does a reboot.
   private(set) var wasLeftBehind = false
-  /// Nil where there is none, and once the node has left.
+  /// Nil if the gate is off or unavailable, and after the node has left.
   private var gate: LeaseGate?
   private var others: OtherGates?
   private let journal: JournalService
@@ -28,16 +28,16 @@ final class HostLease {
   private var guarded: GuardedAddresses { configured.without(spared) }
   private var configured = GuardedAddresses([])
   private var spared: Set<VirtualAddress> = []
-  /// What is open while the lease lives.
+  /// The VIPs that the gate lets through while the lease is valid.
   private var held: Set<VirtualAddress> = []
-  /// What was switched to draining, and has not been opened or closed since.
+  /// The VIPs that were switched to draining, and have not been opened or closed since.
   private var draining: Set<VirtualAddress> = []
   /// When each lease ends, as it was last begun or renewed; nil before that.
   private var ends = PerLease<Instant?>(nil)
-  /// When the gate may be compared again with what it should be.
+  /// The earliest time at which the installed rules may next be compared with the expected ones.
   private var nextComparison = Instant(nanoseconds: .min)
 
-  /// Puts the gate up, closed, if the configuration wants one and the kernel has it.
+  /// Installs the gate, closed, if the configuration enables it and the kernel supports it.
   ///
   /// - Parameters:
   ///   - timePerAddress: How much of the lease must be left for each address in a change of the gate. A slow host takes
@@ -72,7 +72,7 @@ final class HostLease {
 
   // MARK: What the node asks for
 
-  /// Begins a node lease with nothing held, or a quorum lease for what is held; nil when that was done in time.
+  /// Begins a node lease with no VIPs open, or a quorum lease for the held VIPs. Returns nil if that succeeded in time.
   func begin(_ kind: LeaseKind = .node, until: Instant) -> LeaseLoss? {
     ends[kind] = nil
     if kind == .node { held = [] }
@@ -81,12 +81,12 @@ final class HostLease {
     }
   }
 
-  /// Renews a lease; nil when it was still alive.
+  /// Renews a lease. Returns nil on success, or how the lease was lost.
   func renew(_ kind: LeaseKind = .node, until: Instant) -> LeaseLoss? {
     attempt(kind, until: until) { (gate, time) throws(LeaseGateError) in try renewer.renew(kind, of: gate, for: time) }
   }
 
-  /// Opens the gate; nil when the lease was still alive.
+  /// Opens the gate for these VIPs. Returns nil on success, or how the lease was lost.
   func open(_ addresses: [VirtualAddress], until: Instant) -> LeaseLoss? {
     let guarded = guarded
     let new = addresses.filter { guarded.contains($0) && (held.insert($0).inserted || draining.contains($0)) }
@@ -96,21 +96,21 @@ final class HostLease {
     }
   }
 
-  /// Lets only TCP through, also for addresses that a lapse has closed; nil when that was done.
+  /// Lets only TCP through to these VIPs, even if an expired lease had closed them. Returns nil on success.
   func drain(_ addresses: [VirtualAddress]) -> LeaseLoss? {
     guard gate != nil else { return .refused("a drain needs the lease gate") }
     let open: [VirtualAddress] = addresses.filter(guarded.contains)
     held.formUnion(open)
     draining.formUnion(open)
     guard let end = ends.node else { return .expired }
-    // A gate that another program has removed stops nothing, so it is put back before the successor gets the addresses.
+    // If another program has removed the gate, this restores it before the successor gets the VIPs.
     return attemptOnce(until: end) { (gate, _) throws(LeaseGateError) in try gate.drain(open) }
   }
 
-  /// How many addresses a change of the gate has time for. The others are left to `look`.
+  /// Returns how many addresses one gate update can handle before `end`. `look` handles the rest later.
   private func portion(until end: Instant) -> Int { max(Self.few, Int((end - BootClock.now) / timePerAddress)) }
 
-  /// So many addresses take the kernel no time to speak of.
+  /// A gate update with up to this many addresses takes negligible time.
   static let few = 256
 
   func close(_ addresses: [VirtualAddress]) {
@@ -120,7 +120,7 @@ final class HostLease {
     do throws(LeaseGateError) {
       if held.isEmpty, addresses.count > Self.few { try gate.closeAll() } else { try gate.close(addresses) }
     } catch .notInstalled {
-      // The addresses go, and the next renewal or beginning puts the gate up again.
+      // This is harmless: the VIPs are being removed, and the next lease operation reinstalls the gate.
     } catch {
       journal.warn("\(error)")
     }
@@ -136,13 +136,13 @@ final class HostLease {
     let mayDrain: Bool = configured.mayDrain || addresses.mayDrain
     configured = addresses
     configured.mayDrain = mayDrain
-    // They follow the lease in force, which `retime` tells.
+    // The renewal timeouts are kept, because they belong to the running lease and only `retime` changes them.
     configured.timeouts = timeouts
     others = gate.map(OtherGates.init)
     return guardAnew(until: until) ?? loss
   }
 
-  /// Has packets renew a lease of another length.
+  /// Adapts the gate's rules for renewal by packets to a new lease length.
   ///
   /// - Parameter until: When the running lease ends; nil when nothing is held.
   func retime(_ timing: Timing, until: Instant?) -> LeaseLoss? {
@@ -151,15 +151,15 @@ final class HostLease {
     return guardAnew(until: until)
   }
 
-  /// Keeps what is held open between the new rules, which ask for a quorum lease, and the node's beginning one. It ends
-  /// with the node lease, under which those addresses are open anyway. Where anything needs one already, only a
-  /// majority may lengthen it.
+  /// Begins a quorum lease when a reload first requires one for held VIPs, so that they stay open until the node begins
+  /// its own. It ends with the node lease, under which those VIPs are open anyway. If a quorum lease is already
+  /// required, only a majority may extend it.
   private func beginFirstQuorumLease(for addresses: GuardedAddresses, until: Instant) -> LeaseLoss? {
     guard configured.elected.isEmpty, !addresses.elected.isDisjoint(with: held) else { return nil }
     return begin(.quorum, until: until)
   }
 
-  /// Leaves addresses alone that the host has by itself.
+  /// Excludes the host's own addresses from the gate.
   ///
   /// - Parameter until: When the running lease ends; nil when nothing is held.
   func spare(_ addresses: Set<VirtualAddress>, until: Instant?) -> LeaseLoss? {
@@ -172,7 +172,7 @@ final class HostLease {
     let guarded = guarded
     held = until == nil ? [] : held.filter(guarded.contains)
     let most = until.map(portion) ?? .max
-    // Whatever keeps it from that is met again when the sets are made anew.
+    // An error is ignored, because rebuilding the nftables sets below would run into it again and report it.
     let isAmended = (try? gate?.amend(guarded, most: most, isHeld: held.contains)) == true
     if let until {
       guard !isAmended else { return nil }
@@ -193,7 +193,7 @@ final class HostLease {
     }
   }
 
-  /// Takes the gate away when nothing of the addresses is left behind it; else it stays, closed.
+  /// Removes the gate if all VIPs are gone from the host. Otherwise the gate stays installed, closed.
   func leave(isClean: Bool) {
     // A later heartbeat would otherwise restore the gate, and leave the addresses blocked for their next user.
     defer { gate = nil }
@@ -216,7 +216,7 @@ final class HostLease {
         try gate.catchUp(most: portion(until: due), isHeld: held.contains)
         return nil
       } catch .notInstalled {
-        // It is put back below.
+        // Another program removed the gate, which is reinstalled below.
       } catch {
         guard held.isEmpty else { return .refused("\(error)") }
       }
@@ -226,7 +226,7 @@ final class HostLease {
     guard begun >= nextComparison,
       let isIntact = try? gate.isIntact(guarded, holding: Array(held))
     else { return nil }
-    // However often others change their own rules, to compare takes a fiftieth of the time at most.
+    // Comparing the rules may take at most a fiftieth of the time, however often other programs change their own.
     nextComparison = BootClock.now + (BootClock.now - begun) * 50
     others?.removeStale(around: guarded.all, journal)
     guard !isIntact else { return nil }
@@ -247,14 +247,14 @@ final class HostLease {
     return nil
   }
 
-  /// Puts the gate up again as it stood.
+  /// Reinstalls the gate with the held VIPs open and the remaining time of the leases.
   private func restore(_ gate: LeaseGate, for time: Duration, due: Instant) throws(LeaseGateError) {
     let quorum: Duration? = ends.quorum.map { Self.time($0 - BootClock.now) }
     try gate.restore(guarded, holding: Array(held), for: time, quorum: quorum, most: portion(until: due))
   }
 
-  /// Whether a change failed only because another program had removed or replaced the gate. The lease must have been
-  /// alive, and the clock is all that vouches for that now.
+  /// Whether an update failed only because another program had removed or replaced the gate. That requires a lease that
+  /// is still valid, which only the clock can confirm at this point.
   private func isUndone(_ error: LeaseGateError, _ gate: LeaseGate, _ former: Instant?) -> Bool {
     let rest = former.map { $0 - BootClock.now }
     switch error {
@@ -272,24 +272,24 @@ final class HostLease {
 
   // MARK: The kernel's answers
 
-  /// Moves the end of a lease.
+  /// Runs a gate operation that moves a lease's end to `until`. Returns nil on success, or how the lease was lost.
   private func attempt(
     _ kind: LeaseKind,
     until: Instant,
     _ operation: (LeaseGate, Duration) throws(LeaseGateError) -> Void
   ) -> LeaseLoss? {
-    // The guardian has taken the addresses away when the former end came, with a gate or without.
+    // The previous end matters even without a gate, because the guardian removes the VIPs once it has passed.
     let former: Instant? = ends[kind]
     ends[kind] = until
     let loss = gate.map { change($0, until: until, former, operation) } ?? expired(by: min(until, former ?? until))
     guard let loss else { return nil }
     ends[kind] = min(until, BootClock.now)
-    // Nothing of it may be put back.
+    // After the node lease is lost, a restored gate must not reopen any VIP.
     if kind == .node { held = [] }
     return loss.of(kind)
   }
 
-  /// The same for a change that takes its time. Where the kernel has to be asked again, a renewal will do.
+  /// Runs a slow gate operation under the node lease. If the timeout must be set again, a plain renewal does that.
   private func attemptOnce(until: Instant, _ operation: (LeaseGate, Duration) throws(LeaseGateError) -> Void)
     -> LeaseLoss?
   {
@@ -330,13 +330,13 @@ final class HostLease {
     _ former: Instant?,
     _ operation: (LeaseGate, Duration) throws(LeaseGateError) -> Void
   ) throws(LeaseGateError) {
-    // Another program may remove it several times in a row.
+    // Another program may remove the gate several times in a row.
     for _ in 0..<Self.repairs {
       do throws(LeaseGateError) {
         return try operation(gate, time)
       } catch {
         guard isUndone(error, gate, former) else { throw error }
-        // It stands again as it was before what is wanted of it.
+        // Restore the gate to its previous state, and then retry the operation.
         try restore(
           gate,
           for: ends.node.map { Self.time($0 - BootClock.now) } ?? time,
@@ -352,7 +352,7 @@ final class HostLease {
 
   private func expired(by end: Instant) -> LeaseLoss? { BootClock.now < end ? nil : .expired }
 
-  /// What the kernel is asked for, in whole milliseconds and with a tick added.
+  /// Converts a span to the timeout for the kernel: whole milliseconds, with a tick added.
   private static func time(_ span: Duration) -> Duration {
     .milliseconds((span + Timing.kernelTick).nanoseconds / 1_000_000)
   }

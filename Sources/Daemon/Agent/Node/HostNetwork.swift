@@ -10,24 +10,24 @@ import NIOCore
 import Settings
 import System
 
-/// Changes addresses for a node, and reports to it what others change. Used on the heartbeat loop only.
+/// Adds and removes the node's VIPs, and reports external network changes to it. Used on the heartbeat loop only.
 final class HostNetwork {
   private(set) var view = HostView()
-  /// Whether the node's own addresses are here.
+  /// Tracks whether the node's own heartbeat addresses are usable on this host.
   private(set) var own = OwnAddresses()
-  /// The kernel's answers that the node has not got yet.
+  /// The results of address changes that have not yet been passed to the node.
   private let answers = BatchQueue<Answer>()
   private var reading = Reading.none
   /// Whether any group has routes. They may use any interface, and the kernel drops them with it without an event.
   private var hasRoutes = false
-  /// The interfaces that have the node's own addresses, those of them where one answers, and what the node was told.
+  /// Which interfaces have the node's own addresses, on which they are usable, and the state last reported to the node.
   private var reach = Reach()
   private let kernel: Kernel
   private let lease: HostLease
   private let journal: JournalService
-  /// What the node was told last of what bars this host.
+  /// The VIPs that this host cannot take, and why, as last reported to the node.
   private var bars: [VirtualAddress: AddressFault] = [:]
-  /// How long the kernel took to add and to remove the addresses of a group, and how often it refused.
+  /// How long the kernel took to add a group's VIPs.
   private(set) var additions = Histogram()
   private(set) var removals = Histogram()
   private(set) var refusedChanges: UInt64 = 0
@@ -42,7 +42,7 @@ final class HostNetwork {
   /// The routes and rules that should be here and are not, each with the cause.
   var missingRouting: [RoutingEntry: Errno] { kernel.missingRouting }
 
-  /// Learns which addresses and interfaces the node cares for. The tables are to be read after that.
+  /// Sets the addresses and interfaces to track. The caller must reread the kernel's tables afterwards.
   func configure(_ settings: ClusterSettings) {
     view.configure(settings)
     hasRoutes = settings.ownGroups.contains { !$0.routes.isEmpty }
@@ -60,7 +60,7 @@ final class HostNetwork {
     let failure: String?
   }
 
-  /// Puts addresses onto this host, or takes them off. The answer is an input of the node.
+  /// Adds or removes VIPs on this host. The result reaches the node as an input.
   func change(
     _ addresses: [VirtualAddress],
     present isToBePresent: Bool,
@@ -102,7 +102,7 @@ final class HostNetwork {
     )
   }
 
-  /// Lets the kernel keep addresses for another lifetime.
+  /// Renews the kernel's valid lifetime of these VIPs.
   func refresh(_ addresses: [VirtualAddress], for driver: NodeDriver) {
     kernel.change(addresses, present: true, for: driver.addressLifetime.valid) { [journal] failure in
       if let failure { journal.warn(failure) }
@@ -119,8 +119,8 @@ final class HostNetwork {
       case .link(let link):
         view.take(link)
         mayNeedRoutes = mayNeedRoutes || hasRoutes || link.mark != nil
-        // A group that loses an address asks whether anybody hears this node still. What has just come up may not
-        // answer yet.
+        // A lost link is reported first, since a group that loses a VIP checks whether this node is still reachable. A
+        // link that has just come up may not work yet.
         if !link.isUp { reportReach(to: driver) }
         for name in link.names where view.interfaces.contains(name) {
           mayNeedRoutes = true
@@ -128,7 +128,8 @@ final class HostNetwork {
         }
       case .linkRemoved(let name):
         if view.interfaces.contains(name), view.exists(name), !view.isUp(name) {
-          // The node sees no change. Its event about the carrier is still queued, and comes first.
+          // The link was already down, so the node will not log its removal. That is logged in a later task, so that it
+          // follows the queued event about the lost carrier.
           let removal: Event = .linkChanged(interface: name, isUp: false, isMissing: true)
           driver.eventLoop.execute { [journal] in journal.note(removal) }
         }
@@ -140,7 +141,7 @@ final class HostNetwork {
         view.add(address)
         mayNeedRoutes = mayNeedRoutes || concernsRoutes(address)
       case .addressRemoved(let address):
-        // Events trail behind deeds, so the table itself says whether it is still gone.
+        // Netlink events lag behind changes, so the table is reread to see whether the VIP is still missing.
         if view.remove(address) { readTables(for: driver) }
         // Another VIP of the subnet may have to take the prefix over.
         let hadPrefix: Bool = address.isOurs && address.address.family == .v4 && address.prefixLength < 32
@@ -159,12 +160,12 @@ final class HostNetwork {
     !address.isOurs && (hasRoutes || view.interfaces.contains(address.interface) || view.isInSubnet(address.address))
   }
 
-  /// Whether it may change which of the node's own addresses work, or whether an interface may have IPv6. Duplicates of
-  /// an address are looked for before it answers, a carrier may come late, and link-local addresses come and go with
+  /// Whether an event may change which of the node's own addresses work, or whether an interface has IPv6. An address
+  /// is unusable during duplicate address detection, a carrier may come late, and link-local addresses come and go with
   /// IPv6.
   private func concernsOwnAddress(_ event: NetworkEvent, _ settings: ClusterSettings) -> Bool {
     switch event {
-    // Each refresh of a virtual address is reported, and that may be a link-local one.
+    // Each refresh of a VIP causes an event, so a link-local VIP must not match the next case.
     case .addressAdded(let address) where address.isOurs: settings.node.boundAddresses.contains(address.address)
     case .addressAdded(let address), .addressRemoved(let address):
       settings.node.boundAddresses.contains(address.address)
@@ -178,11 +179,11 @@ final class HostNetwork {
   private enum Reading {
     case none
     case underWay
-    /// Something has changed since it began, so that it is followed by another one.
+    /// Something changed during the current read of the tables, so another read must follow.
     case outdated
   }
 
-  /// Reads the kernel's tables anew; on the kernel's thread, after all that was asked of it before.
+  /// Rereads the links and addresses on the kernel thread, after all jobs submitted earlier.
   func readTables(for driver: NodeDriver, attempt: Int = 1) {
     guard reading == .none else { return reading = .outdated }
     reading = .underWay
@@ -211,7 +212,7 @@ final class HostNetwork {
     }
   }
 
-  /// So often a reading may be interrupted before that is said: for five seconds or more.
+  /// How many interrupted reads of the tables cause a warning. They take at least five seconds.
   private static let quietAttempts = 50
 
   private func endReading(for driver: NodeDriver) {
@@ -220,13 +221,13 @@ final class HostNetwork {
     if isOutdated { readTables(for: driver) }
   }
 
-  /// Tells the node how this host stands to the interfaces and addresses of a configuration, before that comes into
-  /// force: nothing new is taken for servable that is not. The tables are to be read once it is.
+  /// Reports the state of a new configuration's interfaces and addresses before it is applied, so that the node does
+  /// not take an unusable VIP for usable. The caller must reread the tables once it is applied.
   func prepare(for settings: ClusterSettings, _ driver: NodeDriver) {
     let former = view.interfaces
     configure(settings)
     driver.handle(view.interfaces.subtracting(former).map { .link(interface: $0, isUp: view.isUp($0)) })
-    // The groups still have their former addresses.
+    // The old faults are kept, because the groups still have the old configuration's addresses.
     report(view.bars.merging(bars) { new, _ in new }, to: driver)
   }
 
@@ -245,7 +246,7 @@ final class HostNetwork {
     if !losses.isEmpty { driver.handleTogether(losses) }
   }
 
-  /// Where the node's own addresses are.
+  /// The interfaces that carry the node's own addresses.
   private struct Reach {
     var interfaces: Set<String> = []
     var answering: Set<String> = []
@@ -257,7 +258,7 @@ final class HostNetwork {
     }
   }
 
-  /// Looks where the node's own addresses are.
+  /// Finds the interfaces that carry the node's own addresses, and reports a change to the node.
   private func takeReach(_ addresses: [InstalledAddress], for driver: NodeDriver) {
     let wanted = driver.settings.node.boundAddresses
     let found = addresses.filter { wanted.contains($0.address) }
@@ -266,7 +267,7 @@ final class HostNetwork {
     reportReach(to: driver)
   }
 
-  /// Notifies the node whether any of its own addresses answers here, and has a carrier.
+  /// Tells the node whether any of its own addresses is usable on an interface that has a carrier.
   private func reportReach(to driver: NodeDriver) {
     let isThere =
       reach.answering.contains(where: view.isUp) || driver.settings.node.boundAddresses.contains(where: \.isLoopback)

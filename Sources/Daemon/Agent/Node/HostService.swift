@@ -8,9 +8,9 @@ import Settings
 protocol HostService: AnyObject {
   /// Called before the node starts.
   func start(on host: OpenedHost, for driver: NodeDriver)
-  /// Takes a configuration that is about to come into force.
+  /// Called with a new configuration before the node applies it.
   func configure(_ settings: ClusterSettings)
-  /// Takes the same once the node has acted on it.
+  /// Called with a new configuration after the node has applied it.
   func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver)
   func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver)
   func report(to snapshot: inout Snapshot)

@@ -11,13 +11,13 @@ struct HostView: Sendable {
   private(set) var present: Set<VirtualAddress> = []
   /// Addresses whose removal the kernel has not yet acknowledged.
   private var leaving: Set<VirtualAddress> = []
-  /// All addresses that the host has by itself: a reload may name one.
+  /// All addresses on the host that Baton did not add. They are tracked because a reload may make one a VIP.
   private var foreign: [AddressKey: InstalledAddress] = [:]
-  /// Those of them that are configured.
+  /// The configured VIPs that are on this host although Baton did not add them.
   private var own: [VirtualAddress: Set<AddressKey>] = [:]
   /// The interfaces by index.
   private var links: [Int32: Link] = [:]
-  /// The configured addresses, and their interfaces.
+  /// The configured VIPs, by IP address.
   private var configured: [IPAddress: [VirtualAddress]] = [:]
   private(set) var interfaces: Set<String> = []
   private var subnets: Set<IPNetwork> = []
@@ -34,7 +34,7 @@ struct HostView: Sendable {
     }
   }
 
-  /// Learns the configured addresses. The tables are to be read after that.
+  /// Sets the configured VIPs. The caller must reread the kernel's tables afterwards.
   mutating func configure(_ settings: ClusterSettings) {
     let all = settings.groups.flatMap(\.virtualAddresses)
     configured = Dictionary(grouping: all, by: \.address)
@@ -59,7 +59,7 @@ struct HostView: Sendable {
 
   mutating func forgetLink(_ name: String) { links.remove(named: name) }
 
-  /// Takes an address that is on the host.
+  /// Records an address that the kernel reports on this host.
   mutating func add(_ installed: InstalledAddress) {
     if !installed.isOurs { foreign[AddressKey(installed)] = installed }
     guard let address = configured(installed) else { return }
@@ -70,7 +70,7 @@ struct HostView: Sendable {
     }
   }
 
-  /// Takes an address that is not on the host any more; whether Baton had put it there, and has not asked for that.
+  /// Records a removed address. Returns true if it is a VIP that Baton added and did not ask to remove.
   mutating func remove(_ installed: InstalledAddress) -> Bool {
     foreign[AddressKey(installed)] = nil
     guard let address = configured(installed) else { return false }
@@ -80,11 +80,11 @@ struct HostView: Sendable {
     return false
   }
 
-  /// Notes that Baton has asked for addresses to be removed, and that the kernel has answered.
+  /// Records that Baton has asked the kernel to remove these VIPs; `endRemoval` records the kernel's answer.
   mutating func expectRemoval(of addresses: [VirtualAddress]) { leaving.formUnion(addresses) }
   mutating func endRemoval(of addresses: [VirtualAddress]) { leaving.subtract(addresses) }
 
-  /// Notes what Baton has just put there or taken away; the kernel's reports trail behind.
+  /// Records VIPs that Baton has just added or removed, since the kernel's events arrive later.
   mutating func change(_ addresses: [VirtualAddress], present isPresent: Bool) {
     if isPresent { present.formUnion(addresses) } else { present.subtract(addresses) }
   }
@@ -120,7 +120,7 @@ struct HostView: Sendable {
     return bars
   }
 
-  /// The configured address that one on this host is, on whatever interface; a link-local one belongs to its own.
+  /// Returns the configured VIP that matches an installed address. The interface must match only for a link-local one.
   private func configured(_ installed: InstalledAddress) -> VirtualAddress? {
     configured[installed.address]?.first { address in
       guard installed.address.isLinkLocal else { return true }

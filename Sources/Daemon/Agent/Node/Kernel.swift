@@ -19,23 +19,23 @@ final class Kernel: Sendable {
   private let announcer: Announcer
   private let thread = NIOThreadPool(numberOfThreads: 1)
   private let jobs = BatchQueue<Job>()
-  /// In nanoseconds of the boot clock; the smallest number for none.
+  /// When the lease ends, in nanoseconds of the boot clock; `Int64.min` if there is no lease.
   private let leaseEnds = Atomic<Int64>(.min)
 
-  /// What should be here besides the addresses and is not.
+  /// The routes, rules and IPVS services that could not be installed, with the errors.
   private let missing = Mutex<[RoutingEntry: Errno]>([:])
   private let isReviewDue = Atomic<Bool>(false)
   private let report: @Sendable (RoutingNews) -> Void
 
   private let services = Mutex(KnownServices())
   private let counting: ServiceCounting
-  /// Started when it is first needed.
+  /// The thread that reads IPVS and interface counters, started on first use.
   private let reader = NIOThreadPool(numberOfThreads: 1)
 
   private struct KnownServices: Sendable {
     var groups: [GroupServices] = []
     var pace = ReviewPace()
-    /// Whether the agent is about to end, so that none may come any more.
+    /// Whether the agent is shutting down, so that no IPVS service may be installed any more.
     var isOver = false
   }
 
@@ -85,13 +85,13 @@ final class Kernel: Sendable {
     let completion: @Sendable (String?) -> Void
   }
 
-  /// Runs something on the kernel's thread, after all that was asked before.
+  /// Runs `work` on the kernel thread, after all jobs submitted earlier.
   func perform(_ work: @escaping @Sendable () -> Void) { submit(.work(work)) }
 
-  /// Puts addresses onto this host, or lets them stay for another lifetime, or takes them off; the completion gets the
-  /// cause of the first failure, on the kernel's thread.
+  /// Adds or refreshes addresses if `present`, and removes them otherwise. The completion runs on the kernel thread and
+  /// gets the first failure, or nil.
   ///
-  /// - Parameter lifetime: How long they stay unless they are refreshed.
+  /// - Parameter lifetime: How long the kernel keeps the addresses unless they are refreshed.
   func change(
     _ addresses: [VirtualAddress],
     present: Bool,
@@ -116,7 +116,7 @@ final class Kernel: Sendable {
   /// Announces addresses to the neighbours once; the completion gets the cause of the first failure.
   ///
   /// - Parameters:
-  ///   - interfaces: Where; the interface of each address when there are none.
+  ///   - interfaces: The interfaces to announce on; if empty, each address's own interface.
   ///   - isBrief: Whether one frame is enough for each.
   func announce(
     _ addresses: [VirtualAddress],
@@ -131,7 +131,7 @@ final class Kernel: Sendable {
     )
   }
 
-  /// Announces those of the host's own addresses that an interface has. They need no lease.
+  /// Announces those of the host's own addresses that are on this interface. This needs no lease.
   func announce(own addresses: [IPAddress], on interface: String) {
     perform { [announcer] in announcer.announce(own: addresses, on: interface) }
   }
@@ -147,7 +147,7 @@ final class Kernel: Sendable {
 
   // MARK: On the kernel's thread
 
-  /// Does what is there, in order. Changes of many groups that follow each other are asked for together.
+  /// Runs the queued jobs in order, merging consecutive address changes of many groups into one request.
   private func work() {
     var changes: [Change] = []
     var count = 0
@@ -158,7 +158,7 @@ final class Kernel: Sendable {
         count += next.addresses.count
         continue
       }
-      // They may make interfaces.
+      // Address changes may create interfaces, so the cached announcement targets are discarded.
       if !changes.isEmpty { targets = AnnouncementTargets(announcer: announcer) }
       carryOut(changes)
       (changes, count) = ([], 0)
@@ -194,7 +194,7 @@ final class Kernel: Sendable {
     }
   }
 
-  /// Adds addresses; nil when that came too late, and they are not here.
+  /// Adds addresses and returns the failures. Returns nil, leaving none added, if the lease has expired.
   private func add(_ addresses: [VirtualAddress], for lifetime: Duration) -> [AddressFailure]? {
     guard isTimely else { return nil }
     let failures = table.add(addresses, lifetime: lifetime)
@@ -209,8 +209,8 @@ final class Kernel: Sendable {
     return failures
   }
 
-  /// The kernel adds an IPv6 address's local route later, in a worker and in order. A router that is told of the VIP
-  /// before that would send to a host that does not answer.
+  /// Waits up to 50 ms for the local route of an IPv6 VIP on `lo`, which the kernel adds later, in a worker and in
+  /// order. A router that learnt of the VIP before that would send to a host that does not answer.
   private static func awaitLocalRoute(_ addresses: [VirtualAddress]) {
     guard let last = addresses.last(where: { $0.address.family == .v6 && $0.interface == "lo" }) else { return }
     let limit: Instant = BootClock.now + .milliseconds(50)
@@ -235,7 +235,7 @@ final class Kernel: Sendable {
 
   // MARK: Routes and rules
 
-  /// Says which routes and rules go with which addresses. That is worked out on the kernel's thread.
+  /// Sets the routes and rules that accompany each group's VIPs. The plan is computed on the kernel thread.
   func configure(_ plan: @escaping @autoclosure @Sendable () -> RoutingPlan) {
     perform { [self] in
       let moved = table.configure(plan())
@@ -246,11 +246,11 @@ final class Kernel: Sendable {
 
   /// Repairs the routes to the clients of held VIPs, after addresses or links have changed or a route was removed.
   func reviewRoutes() {
-    // One review answers for all events before it begins.
+    // A review that is already queued covers this event too.
     guard !isReviewDue.exchange(true, ordering: .sequentiallyConsistent) else { return }
     perform { [self] in
       isReviewDue.store(false, ordering: .sequentiallyConsistent)
-      // Without a lease they are about to go.
+      // Without a valid lease, the VIPs and their routes are about to be removed anyway.
       guard isTimely else { return }
       table.reviewRoutes()
       reportRouting()
@@ -269,14 +269,13 @@ final class Kernel: Sendable {
   /// Removes an earlier incarnation's routes, rules and services. Returns those found, with the error if one remains.
   func withdraw(_ entries: [RoutingEntry]) -> [(entry: RoutingEntry, cause: Errno?)] { table.withdraw(entries) }
 
-  /// Removes what takes longer than anybody is to wait for, as soon as others have had the time to take over.
+  /// Removes unused virtual MAC interfaces. That is slow, so call it after the successor has had time to take over.
   func clearUp() { perform { [table] in table.removeIdleInterfaces() } }
 
   // MARK: Virtual services
 
-  /// Says which virtual services this host is to have, and with which addresses. To be called twice a second while
-  /// there are any, changed or not: it also restores entries removed externally, since the kernel has no event for
-  /// that.
+  /// Sets the desired IPVS services of each group. Call it twice a second while there are any, changed or not: it also
+  /// restores entries removed externally, since the kernel has no event for that.
   func balance(_ groups: [GroupServices]) {
     perform { [self] in
       services.withLock { services in
@@ -292,7 +291,7 @@ final class Kernel: Sendable {
     }
   }
 
-  /// Has the kernel's sync daemon tell other directors of connections, and hear of theirs; nil for no longer.
+  /// Configures the IPVS sync daemon, which exchanges connections with other directors; nil stops it.
   func synchronize(_ sync: ServiceSync?) {
     perform { [self] in
       services.withLock { if !$0.isOver { table.synchronize(sync) } }
@@ -318,7 +317,7 @@ final class Kernel: Sendable {
 
   // MARK: On the calling thread
 
-  /// Sends a frame that must not wait for the kernel's thread; why it did not leave this host, if it did not.
+  /// Sends a frame directly, bypassing the kernel thread. Returns the error, or nil on success.
   func transmit(_ frame: [UInt8], on index: Int32) -> Errno? {
     do throws(Errno) {
       try announcer.transmit(frame, on: index)
@@ -328,7 +327,7 @@ final class Kernel: Sendable {
     }
   }
 
-  /// The same before the end, and the services.
+  /// Removes the IPVS services and unused virtual MAC interfaces, and stops the sync daemon, before the agent exits.
   func finish() {
     services.withLock { services in
       services.isOver = true
@@ -338,9 +337,7 @@ final class Kernel: Sendable {
     table.removeIdleInterfaces()
   }
 
-  /// Lists what is there.
   func links() throws(SystemError) -> [Link] { try table.links() }
 
-  /// Lists what is there.
   func addresses() throws(SystemError) -> [InstalledAddress] { try table.addresses() }
 }

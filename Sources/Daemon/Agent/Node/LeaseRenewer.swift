@@ -16,7 +16,7 @@ final class LeaseRenewer {
   private var misses: Int = 0
   private var nextAttempt = Instant(nanoseconds: .min)
 
-  /// A busy kernel may put off a packet now and then. So many in a row are a fault.
+  /// This many consecutive missed renewal packets are a fault. A busy kernel may delay a single one.
   private static let mostMisses: Int = 3
   /// How long no packets are tried after a fault: each miss costs a second transaction.
   private static let pause: Duration = .seconds(10)
@@ -25,9 +25,9 @@ final class LeaseRenewer {
     self.journal = journal
   }
 
-  /// Puts the gate up, without the rules for packets where they cannot be used.
+  /// Installs the gate, leaving out the rules for renewal by packets if they cannot be used.
   ///
-  /// - Returns: What it was put up with.
+  /// - Returns: The addresses and settings that were actually installed.
   /// - Throws: As `LeaseGate.install`.
   func install(_ gate: LeaseGate, around addresses: GuardedAddresses) throws(LeaseGateError) -> GuardedAddresses {
     var cause: String? = gate.packetProblem.map { "open a packet socket: \($0)" }
@@ -46,7 +46,7 @@ final class LeaseRenewer {
     return plain
   }
 
-  /// Why the gate could be put up only without the rules for packets.
+  /// Explains why the kernel refused the gate's rules for renewal by packets.
   static func cause(ofRefusedRules error: LeaseGateError) -> String {
     guard case .refused(_, let cause) = error else { return "install the rules for packets: \(error)" }
     // ENOENT means an unknown expression. The error's own detail would name modules that are known to be present.
@@ -54,7 +54,7 @@ final class LeaseRenewer {
     return "the kernel refuses the rules for packets: \(Errno(code: cause.code))"
   }
 
-  /// Lets a lease live for this time at most.
+  /// Renews a lease for at most `time`, by packets if possible and by an nf_tables transaction otherwise.
   ///
   /// - Throws: As `LeaseGate.renew`.
   func renew(_ kind: LeaseKind, of gate: LeaseGate, for time: Duration) throws(LeaseGateError) {
@@ -64,7 +64,7 @@ final class LeaseRenewer {
     }
     guard outcome != .renewed else { return noteSuccess() }
     try gate.renew(kind, for: time)
-    // The lease was alive, so it was the packets that failed.
+    // The transaction succeeded, so the lease was still valid and the renewal packets are at fault.
     guard case .missed(let cause) = outcome else { return }
     misses += 1
     if misses >= Self.mostMisses { fallBack(because: cause) }

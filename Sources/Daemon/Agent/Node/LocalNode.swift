@@ -22,7 +22,7 @@ final class LocalNode {
   private let effects: NodeEffects
   private var isRealtime: Bool = false
 
-  /// - Parameter node: Has not started yet.
+  /// - Parameter node: A node that has not been started yet.
   init(_ node: Node, _ effects: NodeEffects, on eventLoop: any EventLoop) {
     driver = NodeDriver(node, on: eventLoop, host: effects)
     self.effects = effects
@@ -30,12 +30,12 @@ final class LocalNode {
     driver.hearSessions = effects.outages.note(routed:for:)
   }
 
-  /// This node, for other threads.
+  /// A handle by which other threads reach this node through its event loop.
   var bound: NIOLoopBound<LocalNode> { NIOLoopBound(self, eventLoop: driver.eventLoop) }
   /// Nil for a witness.
   fileprivate var host: HostEffects? { effects.host }
 
-  /// Starts, with what the kernel says of links and addresses; a witness is told nothing.
+  /// Starts the node with the host's initial links and addresses. `opened` is nil for a witness.
   func start(on opened: OpenedHost?) {
     if let memory = opened?.guardian.program.memory, FlightRecorder.supports(driver.settings) {
       driver.recorder = FlightRecorder(descriptor: memory, groups: driver.settings.groups.count, on: driver.eventLoop)
@@ -78,7 +78,7 @@ final class LocalNode {
     host?.network.readTables(for: driver)
   }
 
-  /// How things stand at this moment.
+  /// The current state of the node and its host, for status reports.
   var snapshot: Snapshot {
     var snapshot = Snapshot(node: driver.status)
     snapshot.refusals = effects.transport.refusals
@@ -120,7 +120,7 @@ final class LocalNode {
 
 // MARK: From other threads
 
-/// Settings with what follows from them, worked out where no heartbeat waits for that.
+/// Settings with their derived values, computed off the heartbeat loop so that no heartbeat is delayed.
 private struct PreparedSettings: Sendable {
   let settings: ClusterSettings
   let fingerprint: UInt64
@@ -137,7 +137,7 @@ extension NIOLoopBound<LocalNode> {
   /// The other nodes that were ever heard. Waits for the loop.
   func heardNodes() -> [String: HeardNode] { (try? eventLoop.submit { value.heardNodes }.wait()) ?? [:] }
 
-  /// Has the BGP sessions of a configuration that is in force.
+  /// Configures the BGP speaker for a configuration that has been applied.
   func speak(_ settings: ClusterSettings, _ passwords: BGPPasswords) {
     let plan: SpeakerPlan? = SpeakerPlan(settings, passwords)
     let virtual: Set<IPAddress> = plan == nil ? [] : Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
@@ -154,8 +154,8 @@ extension NIOLoopBound<LocalNode> {
     (try? eventLoop.submit { value.host?.conntrack }.wait())?.finish(on: eventLoop)
   }
 
-  /// Applies a new configuration, and waits for that. Hundreds of addresses take a good part of a short lease, so they
-  /// get all of one: they come right after a heartbeat.
+  /// Applies a new configuration and waits for that. Hundreds of addresses take much of a short lease, so a large
+  /// configuration is applied right after a heartbeat, when the lease has just been renewed.
   ///
   /// - Parameter didApply: Called once the settings are in force, in the same turn of the loop.
   func reconfigure(
@@ -175,19 +175,19 @@ extension NIOLoopBound<LocalNode> {
         didApply()
       }.futureResult
     }
-    // A loop that refuses is ending.
+    // This fails only if the event loop is shutting down.
     try? applied.wait()
   }
 }
 
-/// What another node was last heard to be.
+/// The last known state of a peer.
 struct HeardNode {
-  /// That of the configuration which it runs.
+  /// The fingerprint of the configuration that the peer runs.
   let fingerprint: UInt64
   let isAlive: Bool
 }
 
-/// The node as the control server asks it.
+/// The control server's thread-safe access to the node.
 struct NodeHandle: NodeAccess {
   let node: NIOLoopBound<LocalNode>
 

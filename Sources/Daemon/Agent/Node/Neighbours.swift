@@ -13,7 +13,7 @@ final class Neighbours: HostService {
   private let kernel: Kernel
   private let journal: JournalService
   private var queue = AnnouncementQueue()
-  /// Whether the next slot is awaited.
+  /// Whether the timer for the announcement queue's next time slot is running.
   private var isPaced = false
   private var links: [Int32: Link] = [:]
   private var conflicts: ConflictWatch?
@@ -22,9 +22,9 @@ final class Neighbours: HostService {
 
   init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
 
-  /// Announces where addresses are, once.
+  /// Announces VIPs once by gratuitous ARP or neighbour advertisement, subject to the rate limit.
   ///
-  /// - Parameter isFirst: Whether the neighbours may know another host.
+  /// - Parameter isFirst: Whether the neighbours' caches may still point to another host, as after a takeover.
   func announce(_ addresses: [VirtualAddress], of group: WireID, isFirst: Bool, for driver: NodeDriver) {
     let round = AnnouncementQueue.Round(group: group, addresses: addresses)
     switch queue.add(round, isFirst: isFirst) {
@@ -35,7 +35,7 @@ final class Neighbours: HostService {
     awaitSlot(for: driver)
   }
 
-  /// Announces addresses no more that are about to leave this host.
+  /// Cancels the queued announcements of VIPs that are about to leave this host.
   func forget(_ addresses: [VirtualAddress], of group: WireID) { queue.remove(addresses, of: group) }
 
   private func awaitSlot(for driver: NodeDriver) {
@@ -64,12 +64,12 @@ final class Neighbours: HostService {
 
   // MARK: Foreign owners
 
-  /// Asks whether a host outside the cluster has any of these addresses, before this one does.
+  /// Queries the link for a host outside the cluster that uses one of these VIPs, before this host adds them.
   func ask(about addresses: [VirtualAddress], of group: WireID, for driver: NodeDriver) {
     kernel.ask(about: addresses, on: driver.settings(of: group)?.delivery.announcement.interfaces ?? [])
   }
 
-  /// Begins to listen whether a host outside the cluster has one of the addresses.
+  /// Starts watching for hosts outside the cluster that use one of its addresses.
   func start(on host: OpenedHost, for driver: NodeDriver) {
     links = Dictionary(host.links)
     do throws(SystemError) {
@@ -95,7 +95,8 @@ final class Neighbours: HostService {
     }
   }
 
-  /// Notes that another host has an address of this node, such as a copy of it. Both go on asking for it.
+  /// Logs that another host, such as a clone, uses one of this node's own addresses. The claims recur, so this logs at
+  /// most once a minute.
   private func noteDuplicate(_ address: IPAddress) {
     let now = BootClock.now
     if let heardAt = duplicateHeardAt, now - heardAt < .seconds(60) { return }
@@ -104,7 +105,7 @@ final class Neighbours: HostService {
   }
 
   func configure(_ settings: ClusterSettings) {
-    // It takes long for thousands, and is done before the next question is sent.
+    // This runs on the kernel thread: it is slow for thousands of addresses, and must precede the next ARP query.
     kernel.perform { [conflicts, journal] in
       do throws(SystemError) {
         try conflicts?.configure(settings)
@@ -116,8 +117,8 @@ final class Neighbours: HostService {
 
   // MARK: What is outdated
 
-  /// Looks for interfaces that have got another MAC address, such as a bridge whose ports change, or that are back
-  /// after an interruption, in which a switch may have forgotten them.
+  /// Announces addresses again on an interface whose MAC address has changed, such as a bridge whose ports change, or
+  /// that has come back up, since a switch may have forgotten it.
   func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
     for event in events {
       if case .linkRemoved(let name) = event { links.remove(named: name) }

@@ -16,10 +16,9 @@ import Recording
 import Settings
 import System
 
-/// Carries out what a node wants done. Used on the heartbeat loop only.
+/// Carries out a node's effects. Used on the heartbeat loop only.
 protocol EffectHandler: AnyObject {
-  /// Carries one effect out. What the node has to learn of it comes back later, as an input: this must not call
-  /// `driver.handle`.
+  /// Carries out one effect. Results must reach the node later, as inputs: this must not call `driver.handle`.
   ///
   /// - Returns: Why the lease that the effect needed is lost; nil when it is not.
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss?
@@ -27,7 +26,7 @@ protocol EffectHandler: AnyObject {
   /// Hands the driver the heartbeats and advertisements that have arrived.
   func readPending(into driver: NodeDriver)
 
-  /// The node has handled its inputs, and none of their effects has been carried out yet.
+  /// Called after the node has handled its inputs, and before any of the resulting effects is carried out.
   func didDecide(_ driver: NodeDriver)
 }
 
@@ -42,11 +41,11 @@ final class NodeDriver: HeartbeatReceiver {
   private let host: any EffectHandler
   private let clock: () -> Instant
   private var generator = NotedRandomness()
-  /// Writes down what goes into the node; nil where there is no memory for that.
+  /// Records the node's inputs for replay; nil if there is no memory for a recording.
   var recorder: FlightRecorder?
-  /// Gets the heartbeats that tell of outages, after the node.
+  /// Called with each heartbeat that carries outage notices, after the node has handled it.
   var hearOutages: ((Heartbeat, NodeDriver) -> Void)?
-  /// Gets the address families that have a BGP session, before the node.
+  /// Called with the address families that have a BGP session, before the node is told of them.
   var hearSessions: ((Set<IPAddress.Family>, NodeDriver) -> Void)?
   private var timer: (at: Instant, task: NIOScheduledCallback)?
   private var requests = OperatorRequests()
@@ -72,26 +71,26 @@ final class NodeDriver: HeartbeatReceiver {
   // MARK: Questions
 
   var status: NodeStatus { node.status(at: clock()) }
-  /// How one group stands now; nil when it is not configured (any more).
+  /// Returns a group's current status, or nil if the group is not configured.
   func status(of group: WireID) -> GroupStatus? { ask { [now = clock()] in $0.status(of: group, at: now) } }
-  /// What tells this incarnation from others.
+  /// The random ID that distinguishes this run of the agent from others.
   var bootID: UInt64 { node.bootID }
   /// The configuration in force.
   var settings: ClusterSettings { node.settings }
   /// How long the kernel keeps an address that is not refreshed.
   var addressLifetime: AddressLifetime { ask { $0.addressLifetime } }
-  /// The addresses that are here, as far as the node knows.
+  /// The VIPs that the node believes are on this host, by group.
   var held: [(group: WireID, addresses: [VirtualAddress])] { node.held }
-  /// The addresses that are here for a drain.
+  /// The VIPs that remain on this host only for a drain, by group.
   var draining: [(group: WireID, addresses: [VirtualAddress])] { node.draining }
-  /// When a stop is over at the latest; nil unless one is under way.
+  /// The latest time at which the agent's shutdown ends; nil unless it is stopping.
   var stopDeadline: Instant? { node.stopDeadline }
   /// When the lease ends; nil when nothing is held.
   var leaseEnds: Instant? { node.lease.isRunning ? node.lease.ends : nil }
   var peers: [PeerSession] { ask { $0.sessions } }
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
   func mayBeCutOff(from peer: String) -> Bool { ask { $0.mayBeCutOff(from: peer) } }
-  /// Whether the addresses of a group are here.
+  /// Whether this node holds the group's VIPs.
   func holds(_ group: WireID) -> Bool {
     ask { node in node.index(of: group).map { node.groups[$0].isHolding } ?? false }
   }
@@ -99,17 +98,17 @@ final class NodeDriver: HeartbeatReceiver {
   func isServedElsewhere(_ group: WireID) -> Bool {
     ask { node in node.index(of: group).map { node.groups[$0].isReachableElsewhere } ?? false }
   }
-  /// What the configuration says of a group; nil when it is not configured (any more).
+  /// Returns a group's settings, or nil if the group is not configured.
   func settings(of group: WireID) -> GroupSettings? {
     ask { node in node.index(of: group).map { node.settings.groups[$0] } }
   }
-  /// What the probes of a group say; nil when it is not configured (any more).
+  /// Returns a group's health according to its probes, or nil if the group is not configured.
   func health(of group: WireID) -> GroupHealth? { ask { node in node.index(of: group).map { node.groups[$0].health } } }
-  /// When a peer's agent last spoke; nil for never.
+  /// Returns when a peer's agent was last heard, or nil if it never was.
   func lastHeard(_ peer: String) -> Instant? {
     node.sessions.first { node.settings.nodes[$0.node].name == peer }?.lastHeard
   }
-  /// Whether this node and another, by its position, hear each other.
+  /// Whether heartbeats pass in both directions between this node and the peer with this index.
   func isTwoWay(with peer: Int) -> Bool { ask { $0.isTwoWay(with: peer) } }
 
   /// `inout` avoids a copy of the node, which would cost more than each heartbeat's queries.
@@ -117,26 +116,26 @@ final class NodeDriver: HeartbeatReceiver {
 
   // MARK: Inputs
 
-  /// Whether a datagram is refused by its header, whose MAC has not been verified.
+  /// Whether a datagram can be rejected by its header alone, before its authentication code is verified.
   func refuses(_ header: HeartbeatHeader) -> Bool { node.refuse(header, at: clock()) }
 
-  /// Takes an authentic heartbeat.
+  /// Handles an authenticated heartbeat.
   func receive(_ heartbeat: Heartbeat) {
     handle(.heartbeat(heartbeat))
     if !heartbeat.outages.isEmpty { hearOutages?(heartbeat, self) }
   }
 
-  /// Lets the node handle one input, and carries out what it wants.
+  /// Passes one input to the node, and carries out the resulting effects.
   func handle(_ input: Input) { handle(CollectionOfOne(input)) }
 
-  /// The same for several, one after the other.
+  /// Passes inputs to the node one at a time, carrying out the effects of each before the next.
   func handle(_ inputs: some Sequence<Input>) {
     for input in inputs { turn([input]) }
     settle()
   }
 
-  /// The same for several that happened together: what comes of them is one change, or one for each thousand, so that a
-  /// heartbeat can be sent in between.
+  /// Passes simultaneous inputs to the node as one batch, or in batches of a thousand so that a heartbeat can be sent
+  /// in between.
   func handleTogether(_ inputs: [Input]) {
     for start in stride(from: 0, to: inputs.count, by: Pacer.mostAtOnce) {
       turn(Array(inputs[start...].prefix(Pacer.mostAtOnce)))
@@ -149,7 +148,7 @@ final class NodeDriver: HeartbeatReceiver {
     while let cause = loss { loss = run(decide([.leaseLost(cause)])) }
   }
 
-  /// What the node wants done about what happened.
+  /// Passes inputs to the node and the flight recorder, and returns the node's effects.
   private func decide(_ inputs: [Input]) -> [Effect] {
     let now = clock()
     recorder?.note(inputs, at: now, before: node)
@@ -159,7 +158,7 @@ final class NodeDriver: HeartbeatReceiver {
     return effects
   }
 
-  /// Hands over what was recorded lately, on some thread; nil when nothing was.
+  /// Passes the recent flight recording to the completion, on any thread; nil if nothing was recorded.
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) {
     if let recorder { recorder.capture(node, completion) } else { completion(nil) }
   }
@@ -170,7 +169,7 @@ final class NodeDriver: HeartbeatReceiver {
     if requests.canSettle(isMoving: ask { $0.isMoving }, at: clock) { requests.settle(status) }
   }
 
-  /// Carries effects out; how the lease was lost, if it was.
+  /// Carries out effects. Returns how the lease was lost, or nil if it was not.
   private func run(_ effects: [Effect]) -> LeaseLoss? {
     host.didDecide(self)
     var runner = EffectRunner(effects)
@@ -187,11 +186,11 @@ final class NodeDriver: HeartbeatReceiver {
 
   private func setTimer() {
     guard let deadline = ask({ $0.nextDeadline }) else { return }
-    // To wake up for nothing costs more than another timer.
+    // The timer is kept only if it is nearly right, because a needless wake-up costs more than setting a new one.
     if let timer, timer.at <= deadline, deadline - timer.at < Self.timerSlack { return }
     timer?.task.cancel()
     let delay = TimeAmount.nanoseconds(max((deadline - clock()).nanoseconds, 0))
-    // A loop that refuses is ending.
+    // Scheduling fails only if the event loop is shutting down.
     timer = try? (deadline, eventLoop.scheduleCallback(in: delay, handler: Timer(driver: bound, deadline: deadline)))
   }
 
@@ -210,7 +209,7 @@ final class NodeDriver: HeartbeatReceiver {
     handle(.timer)
   }
 
-  /// How early the timer may fire. While much happens, the deadline moves a little each time.
+  /// How early the timer may fire. This avoids resetting it under load, when each input moves the deadline a little.
   private static let timerSlack = Duration.milliseconds(1)
 
   // MARK: Operators
@@ -227,11 +226,11 @@ final class NodeDriver: HeartbeatReceiver {
     handle(.handover(request: number, group: id, to: target, isForced: isForced))
   }
 
-  /// Switches maintenance; the answer comes when every group has settled.
+  /// Turns maintenance on or off. The answer comes once no group is moving any more.
   func maintenance(_ on: Bool, for span: Duration?, answer: @escaping @Sendable (Response) -> Void) {
     requests.awaitSettling(at: clock(), answer)
     handle(.maintenance(on: on, until: span.map { clock() + $0 }))
-    // Nothing may happen any more that would make `handle` look again.
+    // A timer ensures the answer, since no further input may arrive to trigger it.
     eventLoop.scheduleTask(in: .nanoseconds(OperatorRequests.settleTimeout.nanoseconds)) { [bound] in
       bound.value.requests.settle(bound.value.status)
     }

@@ -10,18 +10,18 @@ import Settings
 import System
 import Wire
 
-/// Carries out what a node wants done. Used on the heartbeat loop only.
+/// Carries out a node's effects, passing those that need a host to `HostEffects`. Used on the heartbeat loop only.
 final class NodeEffects: EffectHandler {
   let transport: HeartbeatTransport
   /// Nil for a witness.
   let host: HostEffects?
-  /// Heartbeats that this host does not let go.
+  /// The paths on which sending heartbeats fails.
   private(set) var sending = SendingFaults()
   let outages: OutageExchange
   private let services: Services
   private let didLeave: @Sendable () -> Void
   private let events: EventBatch
-  /// The removals that a witness has asked for, which are answered together.
+  /// The pending answers to a witness's requests to remove addresses, which are delivered as one batch.
   private let removals = BatchQueue<Input>()
 
   /// - Parameter didLeave: Called when the node has left its cluster.
@@ -37,7 +37,7 @@ final class NodeEffects: EffectHandler {
     events = EventBatch { services.journal.note($0) }
   }
 
-  /// The settings, with the gate as the kernel provides it.
+  /// Returns the settings with `isGated` set to whether the gate could actually be installed.
   func gated(_ settings: ClusterSettings) -> ClusterSettings {
     var settings: ClusterSettings = settings
     if let host { settings.isGated = host.lease.state.isOn }
@@ -47,7 +47,7 @@ final class NodeEffects: EffectHandler {
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {
     switch effect {
     case .send(let heartbeat, let peer):
-      // A challenge goes to a suspect, of whom nothing is known just now.
+      // A challenge goes to a peer that is suspected to be dead, so it does not confirm the neighbour entry.
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
       let loaded: Heartbeat = outages.loaded(heartbeat, to: peer, for: driver)
       let cause = transport.send(loaded, to: peer, among: driver.peers, isConfirmed: isConfirmed)
@@ -64,12 +64,12 @@ final class NodeEffects: EffectHandler {
       services.store.keepMaintenance(on, until: until.map { Timestamp.now + ($0 - BootClock.now) })
     case .journal(let plain):
       let event: Event = plain.marking { host?.network.view.exists($0) == false }
-      // `HostEvent.reloaded` says that, with details which the node lacks.
+      // A reload is logged as `HostEvent.reloaded` instead, which has details that the node lacks.
       if event != .reconfigured { events.add(event, on: driver.eventLoop) }
       outages.note(event, for: driver)
       return host?.carryOut(effect, for: driver)
     case .removeAddresses(let group, let operation, _) where host == nil:
-      // There are none. The node asks for that once, when it starts.
+      // A witness has no addresses, so the removal that the node requests at startup succeeds at once.
       let answer: Input = .addressesChanged(group: group, operation: operation, failure: nil)
       if removals.add(answer) { driver.bound.execute { [removals] in $0.handleTogether(removals.takeAll()) } }
     case .left:
@@ -90,13 +90,13 @@ final class NodeEffects: EffectHandler {
   }
 
   private func noteSending(_ cause: Errno?, on route: SendingFaults.PeerPath, for driver: NodeDriver) {
-    // That an address of the node is missing has been said, and explains it.
+    // A send error is not logged if the path's source address is missing, since that has been reported already.
     if cause != nil, host?.network.own.faults[driver.settings.node.boundAddresses[route.path]] != nil { return }
     guard let news = sending.note(cause, on: route, at: BootClock.now) else { return }
     services.journal.note(route.event(news, driver.settings))
   }
 
-  /// Takes a configuration that is about to come into force, and the keys that belong to it.
+  /// Passes a configuration and its keys to the transport and the host, before the node applies it.
   func reconfigure(_ settings: ClusterSettings, _ keys: KeyRing) {
     transport.reconfigure(settings, keys)
     host?.reconfigure(settings)

@@ -1,12 +1,12 @@
-// What the guardian is to send should this agent die: for each path the heartbeat that would come next, written
-// with the last one. The guardian gets all of them with every beat, so that it never has an old one.
+// The death notices that the guardian sends if this agent dies: for each path, the next heartbeat, encoded in advance.
+// The guardian gets all of them with every beat, so that it never has a stale one.
 
 import Base
 import Guardian
 import Heartbeats
 import Settings
 
-/// The newest obituary for each path to each peer. Used on the heartbeat loop only.
+/// The newest death notice for each path to each peer. Used on the heartbeat loop only.
 struct Obituaries {
   private var newest: [PeerPath: Obituary] = [:]
 
@@ -15,7 +15,7 @@ struct Obituaries {
     let path: UInt8
   }
 
-  /// Keeps an obituary in place of an earlier one.
+  /// Stores a death notice, replacing the previous one for the same peer and path.
   mutating func keep(_ datagram: [UInt8], for heartbeat: Heartbeat, to peer: Int, _ settings: ClusterSettings) {
     let path = Int(heartbeat.path)
     let sources = settings.node.boundAddresses
@@ -27,9 +27,9 @@ struct Obituaries {
     )
   }
 
-  /// All of them, for a beat.
+  /// All current death notices, which go to the guardian with each beat.
   var all: [Obituary] { Array(newest.values) }
 
-  /// Forgets all: peers and paths may have changed.
+  /// Discards all death notices, for a reload that may change peers and paths.
   mutating func removeAll() { newest.removeAll() }
 }

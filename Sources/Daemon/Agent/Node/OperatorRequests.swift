@@ -22,10 +22,10 @@ struct OperatorRequests {
   private var settlings: [Settling] = []
   private var lastNumber: UInt64 = 0
 
-  /// The longest that `maintenance` waits for handovers before it says how things stand.
+  /// How long a `maintenance` request waits for handovers before it is answered with the current state.
   static let settleTimeout: Duration = .seconds(3)
 
-  /// Notes a handover; its number goes to the node with the request.
+  /// Registers a handover request, and returns the number by which the node will answer it.
   mutating func begin(
     group: String,
     _ node: NodeStatus,
@@ -62,12 +62,12 @@ struct OperatorRequests {
     settlings.append(Settling(begun: now, answer: answer))
   }
 
-  /// Whether anybody waits who can be answered now.
+  /// Whether a waiting `maintenance` request can be answered, because no group is moving or it has timed out.
   func canSettle(isMoving: Bool, at clock: () -> Instant) -> Bool {
     settlings.contains { !isMoving || clock() - $0.begun >= Self.settleTimeout }
   }
 
-  /// Answers those who wait, once no group is on its way to another node any more.
+  /// Answers the waiting `maintenance` requests once no group is moving any more, or they have timed out.
   ///
   /// - Parameter node: Evaluated only if a client waits.
   mutating func settle(_ node: @autoclosure () -> NodeStatus) {
@@ -78,7 +78,7 @@ struct OperatorRequests {
     guard !done.isEmpty else { return }
     settlings.removeAll(where: isDone)
     let maintenance = node.maintenance
-    // A master that drains has withdrawn from an anycast group.
+    // A draining master does not count as holding its group, since it has withdrawn from an anycast group.
     let held: [GroupStatus] = maintenance.isOn ? node.groups.filter { $0.state == .master && $0.drain == nil } : []
     let obstacles: [String] = held.flatMap { (group: GroupStatus) -> [String] in
       let name: String = group.settings.name

@@ -16,25 +16,25 @@ import System
 final class OutageExchange {
   private struct Outbox {
     var waiting: [(outage: MeasuredOutage, sent: Int)] = []
-    /// Whether the last heartbeat had no room for the first of them.
+    /// Whether the last heartbeat had no room for the first waiting outage.
     var isStuck: Bool = false
   }
 
   private let journal: JournalService
   private var ledger: OutageLedger
-  /// By the names of the peers; only those for which something waits.
+  /// The outages still to be sent, by peer name. A peer with none has no entry.
   private var outboxes: [String: Outbox] = [:]
-  /// The ids of the last outages that have arrived.
+  /// The IDs of recently received outages, used to ignore repeats.
   private var heard: [UInt64] = []
   private var hasTimer: Bool = false
   /// The address families that have a BGP session.
   private var routed: Set<IPAddress.Family> = []
 
-  /// How often each is sent, and how many wait for a peer at most.
+  /// How many times each outage is sent to a peer. At most `capacity` outages wait for one peer.
   private static let repeats: Int = 8
   private static let capacity: Int = 512
-  /// For how long the outages of many groups are collected, and a failing service may be followed by a handover
-  /// unmentioned.
+  /// How long outages are collected before they are published. This merges those of many groups, and omits the start of
+  /// a service's outage if a handover ends it within that time.
   private static let pause: TimeAmount = .milliseconds(100)
 
   init(node: String, _ journal: JournalService) {
@@ -43,7 +43,7 @@ final class OutageExchange {
 
   // MARK: Measuring
 
-  /// Takes attempts of probes, before the node does.
+  /// Records probe results for outage measurement. Call it before the node sees them.
   func note(_ results: [ProbeRunner.Finished]) {
     let now: Instant = BootClock.now
     for (key, result) in results where key.node == nil {
@@ -55,7 +55,7 @@ final class OutageExchange {
     switch event {
     case .reconfigured: reconfigure(driver)
     case .peerAlive(let peer), .peerRestarted(let peer):
-      // The peer's journal has ended these outages at its restart, or at this node's silence.
+      // The peer closed this node's ongoing outages when it restarted or lost contact, so they are sent afresh.
       outboxes[peer]?.waiting.removeAll { $0.outage.length == nil }
       enqueue(Self.published(ledger.ongoing), for: peer)
     default: break
@@ -100,7 +100,7 @@ final class OutageExchange {
     outboxes = outboxes.filter { outbox in driver.settings.nodes.contains { $0.name == outbox.key } }
   }
 
-  /// Notes what was measured, and has it sent.
+  /// Writes the newly measured outages to the journal, and queues them for all peers.
   func publish(for driver: NodeDriver) {
     let settings: ClusterSettings = driver.settings
     let outages: [MeasuredOutage] = Self.published(ledger.found.filter(isCurrent))
@@ -121,7 +121,7 @@ final class OutageExchange {
     outboxes[peer] = outbox
   }
 
-  /// That an outage has begun is no news once it is over.
+  /// Whether an outage is still worth reporting. A notice of its start is obsolete once the outage has ended.
   private func isCurrent(_ outage: MeasuredOutage) -> Bool {
     outage.length != nil || outage.groups.contains(where: ledger.isFailing)
   }
@@ -135,7 +135,7 @@ final class OutageExchange {
 
   private func wake(_ driver: NodeDriver) {
     hasTimer = false
-    // No event says that the other nodes of an anycast group have lost or regained their sessions.
+    // This is polled, because no event says that an anycast group's other nodes have lost or regained BGP sessions.
     let shared: Set<String> = ledger.unrouted.filter { name in
       let id = WireID(name: name)
       return driver.holds(id) && driver.settings(of: id)?.delivery.isAnycast == true
@@ -145,7 +145,7 @@ final class OutageExchange {
     if ledger.hasDoubts { setTimer(for: driver) }
     publish(for: driver)
     for peer in driver.settings.peers {
-      // Heartbeats that are full of groups would never have room.
+      // Empty heartbeats are sent, because heartbeats that are full of groups never have room for an outage.
       for _ in 0..<Self.repeats where outboxes[driver.settings.nodes[peer].name]?.isStuck == true {
         if driver.isTwoWay(with: peer) { driver.handle(.sendEmpty(to: peer)) }
       }
@@ -154,9 +154,10 @@ final class OutageExchange {
 
   // MARK: Heartbeats
 
-  /// A heartbeat with as many of the outages that wait for its receiver as every path has room for.
+  /// Returns the heartbeat with as many of its receiver's queued outages as fit into a datagram that is safe on any
+  /// path.
   func loaded(_ heartbeat: Heartbeat, to peer: Int, for driver: NodeDriver) -> Heartbeat {
-    // An agent that stops has only a few heartbeats left.
+    // Finished outages are published without the usual delay, since a stopping agent has few heartbeats left.
     if ledger.found.last?.length != nil, driver.settings.groups.count <= 8 || heartbeat.flags.contains(.leaving) {
       publish(for: driver)
     }
@@ -183,9 +184,9 @@ final class OutageExchange {
     return heartbeat
   }
 
-  /// Notes the outages in a heartbeat that the node has taken.
+  /// Writes the outages carried by a received heartbeat to the journal.
   func hear(_ heartbeat: Heartbeat, for driver: NodeDriver) {
-    // That of an incarnation which was not admitted may be a recording.
+    // A heartbeat from an incarnation that the node has not admitted may be a replay.
     guard let session = driver.peers.first(where: { $0.id == heartbeat.sender }), session.bootID == heartbeat.bootID
     else { return }
     let peer: String = driver.settings.nodes[session.node].name

@@ -1,4 +1,4 @@
-// What this host is to have besides its addresses, and with which.
+// Derives the routes, rules and virtual MAC interfaces that accompany this host's VIPs.
 
 import Base
 import Election
@@ -6,7 +6,7 @@ import LinuxNetwork
 import Settings
 
 extension ClusterSettings {
-  /// What goes with the groups that this node may hold.
+  /// The routes, rules and virtual MAC interfaces of the groups that this node may hold.
   var routingPlan: RoutingPlan {
     var plan = RoutingPlan(
       groups: ownGroups.filter { !$0.routing.isEmpty }
