@@ -1,12 +1,13 @@
-// Addresses that drain: another host answers for them, and this one finishes its TCP connections under its lease. They stand in
-// `draining` instead of `held`, so all that a closed gate stops is stopped, except for this:
+// The gate's rules for a draining VIP: another host answers for it, while this host finishes its TCP connections under
+// its lease. The VIP is in the set `draining` instead of `held`, so the gate blocks all its traffic except:
 //
 //     ip daddr @draining meta l4proto tcp meta protocol @lease accept
 //     ip daddr @draining icmp type destination-unreachable @th,136,8 0x6 meta protocol @lease accept
 //
-// To send an answer the kernel may have to ask for a neighbour, and does so in the name of the answer's source. The neighbour would
-// take the address to be here again. So an ARP request becomes a probe, which has no sender (RFC 5227, section 2.5). Such a neighbour
-// solicitation would be taken for duplicate address detection, so that gets an address of the host's own.
+// To send a reply, the kernel may have to resolve a neighbour, and uses the reply's source address as the sender. The
+// neighbour would conclude that the VIP is on this host again. So an ARP request is rewritten into an ARP probe, which
+// has no sender address (RFC 5227, section 2.5). A neighbour solicitation without a source would be taken for duplicate
+// address detection, so it gets one of the host's own addresses instead.
 //
 //     arp operation request arp saddr ip @draining meta protocol @lease arp saddr ip set 0.0.0.0 accept
 //     ip6 saddr @draining icmpv6 type nd-neighbor-solicit meta protocol @lease ip6 saddr set oifname map @solicitors accept
@@ -16,36 +17,39 @@ import CLinux
 import CNetlink
 import Glibc
 
-/// What drains behind a gate.
+/// The VIPs that are draining, and the gate's rules for them.
 struct GateDrain: Hashable, Sendable {
   var addresses: Set<VirtualAddress> = []
-  /// An IPv6 address of the host's own, by the kernel's name of its interface.
+  /// Maps each interface's kernel name to a non-virtual IPv6 address, used as the source of neighbour solicitations.
   private var solicitors: [String: IPAddress] = [:]
 
-  /// Those of these addresses that drain.
+  /// Returns the given addresses that are draining.
   func draining(of some: [VirtualAddress]) -> [VirtualAddress] {
     addresses.isEmpty ? [] : some.filter(addresses.contains)
   }
 
-  /// The others.
+  /// Returns the given addresses that are not draining.
   func open(of some: [VirtualAddress]) -> [VirtualAddress] {
     addresses.isEmpty ? some : some.filter { !addresses.contains($0) }
   }
 
-  /// - Parameter virtual: All addresses that are not the host's own.
+  /// Marks addresses as draining, and finds a source address for neighbour solicitations on their interfaces.
+  ///
+  /// - Parameter virtual: All VIPs, none of which may be used as that source.
   mutating func begin(_ some: [VirtualAddress], among virtual: [VirtualAddress], _ interfaces: InterfaceQuery) {
     addresses.formUnion(some)
     for interface in Set(some.filter { $0.address.family == .v6 }.map(\.interface)) {
       guard let index = try? interfaces.index(of: interface), let name = try? interfaces.name(of: index) else {
         continue
       }
-      // Without one the solicitations are dropped. The neighbours of open connections are mostly known.
+      // Without a source address, the gate drops the solicitations. That rarely matters, because the neighbours of open
+      // connections are usually cached.
       let source: IPAddress? = (try? Route.find(to: Self.allNodes, through: index))?.source
       solicitors[name] = virtual.contains { $0.address == source } ? nil : source
     }
   }
 
-  /// Returns those of these addresses that drained.
+  /// Ends the drain of the given addresses, and returns those that were draining.
   mutating func end(_ some: [VirtualAddress]) -> [VirtualAddress] {
     let ended: [VirtualAddress] = draining(of: some)
     addresses.subtract(ended)
@@ -68,9 +72,10 @@ struct GateDrain: Hashable, Sendable {
       message.put(NFTA_SET_KEY_LEN, key.length)
       message.put(NFTA_SET_DATA_TYPE, value.type)
       message.put(NFTA_SET_DATA_LEN, value.length)
-      // For nft(8), which would list the names backwards and could not load them again: keys (0) are in host order (1).
+      // This user data tells nft(8) that keys (type 0) are in host byte order (value 1). Without it, nft would list the
+      // interface names backwards and could not load them again.
       message.put(NFTA_SET_USERDATA, bytes: [0, 4] + bytes(of: UInt32(1)))
-      // After the leases, the addresses and the ticket.
+      // The lower set ids belong to the two leases, the address sets and the ticket set.
       message.put(NFTA_SET_ID, UInt32(LeaseGateTable.ip6.addressSets.count + 3))
     }
     if !solicitors.isEmpty { replaceSolicitors(in: gate, &batch) }
@@ -87,7 +92,7 @@ struct GateDrain: Hashable, Sendable {
 
   // MARK: Rules
 
-  /// Lets TCP and its errors in.
+  /// Returns the rules that accept TCP, and ICMP errors about TCP, for draining VIPs while the lease is valid.
   static func arriving(in table: LeaseGateTable) -> [[NetfilterExpression]] {
     let destination: NetfilterExpression = table == .ip ? .network(16, count: 4) : .network(24, count: 16)
     let kinds: [[NetfilterExpression]] = [.isTCP, .isTCPError(table == .ip ? .v4 : .v6)]
@@ -99,7 +104,7 @@ struct GateDrain: Hashable, Sendable {
     }
   }
 
-  /// Lets an ARP request leave, without its sender.
+  /// The rule that lets an ARP request from a draining VIP leave, with its sender address replaced by 0.0.0.0.
   static var request: [NetfilterExpression] {
     var rule: [NetfilterExpression] = [.network(4, count: 4), .compare(NFT_CMP_EQ, [6, 4, 0, 1])]
     rule += [.network(14, count: 4), isDraining]
@@ -108,7 +113,8 @@ struct GateDrain: Hashable, Sendable {
     return rule
   }
 
-  /// Lets a neighbour solicitation (RFC 4861, section 4.3) leave, from another address.
+  /// The rule that lets a neighbour solicitation (RFC 4861, section 4.3) from a draining VIP leave, with one of the
+  /// host's own addresses as its source.
   static var solicitation: [NetfilterExpression] {
     var rule: [NetfilterExpression] = [.network(8, count: 16), isDraining]
     rule += .meta(NFT_META_L4PROTO, NFT_CMP_EQ, UInt8(IPPROTO_ICMPV6))

@@ -1,9 +1,10 @@
-// The gate's rules for health ports. The kernel accepts connections for a process that hangs or is stopped, so the answers are
-// dropped when the lease has ended:
+// The gate's rules for health ports. The kernel accepts connections even for a hung or stopped process, so the port's
+// outgoing packets are dropped once the lease has expired:
 //
 //     tcp sport 62500 tcp flags ! rst meta protocol != @lease drop
 //
-// Resets pass, so that a backup refuses a connection at once. The rules know nothing of groups: the agent listens only as master.
+// Resets pass, so that a backup refuses a connection at once. The rules need not know of groups, because the agent
+// listens only as master.
 
 import Base
 import CNetlink
@@ -13,12 +14,12 @@ package struct GuardedPorts: Hashable, Sendable {
   package var all: [UInt16] = []
   /// The ports that also need a quorum lease.
   package var elected: [UInt16] = []
-  /// Whether they can be reached by IPv6.
+  /// Whether the health ports can be reached over IPv6.
   package var hasIPv6: Bool = false
 
   package init() {}
 
-  /// For the chain that outgoing packets pass.
+  /// The rules for the output chain, which drop the health ports' packets when the lease has expired.
   var rules: [[NetfilterExpression]] {
     all.map { Self.rule($0, without: .lease) } + elected.map { Self.rule($0, without: .quorumLease) }
   }

@@ -1,19 +1,20 @@
-// The first layer of the lease: the kernel answers for the VIPs only while the agent keeps renewing. If the agent dies,
-// hangs or is late, the gate closes by itself, to the kernel's tick. (See LeaseGateTable.swift for the tables,
-// LeaseGateChanges.swift for transactions, LeaseGateSetup.swift for installation, and RenewalSender.swift for renewal
-// without a transaction.)
+// The gate is the first layer of fencing: the kernel answers for the VIPs only while the agent keeps renewing its
+// lease. If the agent dies, hangs or is late, the gate closes by itself, accurate to a kernel tick. (See
+// LeaseGateTable.swift for the tables, LeaseGateChanges.swift for transactions, LeaseGateSetup.swift for installation,
+// and RenewalSender.swift for renewal without a transaction.)
 //
-// There is one lease for all addresses, and a list of those that are held, that is, open while the lease lives. So to
-// renew costs the same however many they are. And the lease is a chain: each renewal stands on the one before, and fails
-// once that has run out; `begin` alone starts a new chain, with nothing held. Thus an agent that was stopped at any point
-// can open nothing when it goes on, because whatever it is about to say belongs to a chain that has ended. (The chain has
-// no name: two agents would share it, so each cluster has a gate of its own.)
+// One lease covers all addresses, and a set lists the held addresses, which are open while the lease is valid. So a
+// renewal costs the same for any number of addresses. A renewal fails once the lease has expired, and only `begin`
+// starts a new lease, with no address held. Thus an agent that was stopped at any point can open nothing when it
+// resumes, because its pending request depends on a lease that has ended. (The lease does not name its owner. Two
+// agents would share it, so each cluster has its own gate.)
 //
-// Where a majority of the nodes decides, what is held needs a quorum lease besides. It is a second chain of the same kind, so a node that
-// no majority lets answer closes just those addresses, whatever its agent does.
+// Addresses of groups that need a majority also need the quorum lease, a second lease that works in the same way. So a
+// node without a majority closes exactly those addresses, whatever its agent does.
 //
-// The kernel counts in whole milliseconds and whole ticks, both rounded down, from some moment during the call on: a
-// lease of L ends between L − 2 ticks after the call began and L after it returned, so up to two ticks early, never late.
+// The kernel rounds a timeout down to whole milliseconds and whole ticks, and starts it at some moment during the call.
+// So a lease of length L ends between L − 2 ticks after the call began and L after it returned: up to two ticks early,
+// and never late.
 
 import Base
 import CLinux
@@ -22,43 +23,43 @@ import Glibc
 import Synchronization
 import System
 
-/// Decides in the kernel, by tables of nf_tables, whether this host answers for its virtual addresses.
+/// Manages the nf_tables tables that decide whether this host answers for its VIPs.
 ///
-/// Every call but `renewByPackets` is one transaction, all or nothing (`end` is one for each table), carried out when it returns. None waits for
-/// anything but the kernel's own work on it; a call that comes while another runs waits for that. The gate stays as it is,
-/// and closes in time, when this value or its process goes away.
+/// Every change except `renewByPackets` is one atomic transaction (`end` uses one per table), and is complete when the
+/// call returns. A call waits only for the kernel and for a concurrent call. If this object or its process goes away,
+/// the gate stays installed and closes when the lease expires.
 ///
-/// Times are at least one tick; less is refused (EINVAL), because kernels before 6.12 take it for ever.
+/// A timeout below one tick is refused with EINVAL, because kernels before 6.12 treat it as infinite.
 package final class LeaseGate: Sendable {
   let changes: LeaseGateChanges
   let state: Mutex<State>
   /// Whether there is a socket for `renewByPackets`.
   package let sendsPackets: Bool
-  /// The reason why it is missing although wanted.
+  /// The error from opening the packet socket for renewals; nil if it opened or was not requested.
   package let packetProblem: Errno?
 
-  /// The socket, and what is known of the tables.
+  /// The netlink socket, and the cached state of the gate's tables.
   struct State: ~Copyable, Sendable {
     var socket: NetfilterSocket
     var sender: RenewalSender?
-    /// The last renewals of each lease: the next one differs in its time alone.
+    /// The last renewal transaction of each lease, cached because the next differs only in its timeout.
     var renewals: [LeaseKind: NetfilterBatch] = [:]
-    /// What is guarded, as far as this value knows.
+    /// The addresses that this object last configured the gate to guard.
     var addresses = GuardedAddresses([])
-    /// How many addresses the sets take.
+    /// The capacity of the installed nftables sets.
     var room = GuardedAddresses.Counts()
-    /// The addresses that are not yet in the sets as they should be, since they were too many for one transaction.
+    /// The addresses that still have to be added to the nftables sets, because they were too many for one transaction.
     var backlog: [VirtualAddress] = []
-    /// The generation of nf_tables in which the gate was found to be in order, its own transactions since then
-    /// included; nil when there is none.
+    /// The ruleset generation at which the gate was last verified, advanced by the gate's own transactions since; nil
+    /// if the gate needs to be verified again.
     var generation: UInt32?
-    /// Whether the last renewal has shown that this was still the generation.
+    /// Whether the last renewal confirmed that `generation` is still the kernel's ruleset generation.
     var isConfirmed = false
-    /// The tables and rules as they were put up.
+    /// The kernel's handles of the tables and rules as they were installed, used to detect their replacement.
     var marks: Set<LeaseGateMark> = []
   }
 
-  /// Opens nf_tables of the calling thread's network namespace, and changes nothing there.
+  /// Connects to nf_tables in the calling thread's network namespace, without changing the ruleset.
   ///
   /// - Parameters:
   ///   - name: The name of the gate's tables, one each of the families `ip`, `ip6` and `arp`.
@@ -77,7 +78,7 @@ package final class LeaseGate: Sendable {
     packetProblem = problem
     do throws(NetfilterRefusal) {
       var socket = try NetfilterSocket()
-      // The kernel's answer shows that it knows nf_tables and that this process may use it.
+      // A successful query proves that the kernel has nf_tables and that this process may use it.
       var question = NetfilterBatch.question(NFT_MSG_GETGEN, flags: NLM_F_ACK)
       _ = try socket.ask(&question) { _ in nil as Never? }
       state = Mutex(State(socket: socket, sender: sender))
@@ -89,21 +90,21 @@ package final class LeaseGate: Sendable {
   /// The name of a cluster's gate: a host may take part in several clusters, each with a daemon of its own.
   package static func name(ofCluster cluster: String) -> String { prefix + cluster }
 
-  /// The number by which the gate with this name knows its interfaces for virtual MAC addresses (IFLA_GROUP).
-  /// It is even. The next one is for interfaces that are about to go.
+  /// Returns the interface group number (IFLA_GROUP) by which the named gate recognises its virtual-MAC interfaces. The
+  /// number is even, and the next one marks interfaces that are about to be removed.
   package static func interfaceGroup(of name: String) -> UInt32 { max(WireID(name: name).rawValue & 0x7fff_fffe, 2) }
 
   /// The name prefix of every cluster's gate.
   static let prefix = "baton-"
 
-  /// The kernel's tick, to which it counts the time of the gate.
+  /// The kernel's timer tick (jiffy), which is the resolution of the gate's timeouts.
   package static var tick: Duration { .nanoseconds(kernel_tick_nanoseconds()) }
 }
 
 // MARK: - The lease
 
 extension LeaseGate {
-  /// Starts a lease of this time. Of the addresses that need it, only those in `holding` are open then.
+  /// Starts a lease that lasts `time`. Of the addresses that need this lease, only those in `holding` are then open.
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func begin(_ kind: LeaseKind = .node, holding: [VirtualAddress] = [], for time: Duration)
@@ -114,8 +115,8 @@ extension LeaseGate {
     try commit(&batch, .begin, isCounted: true)
   }
 
-  /// Lets a lease live for this time at most, without a transaction, if that can be done. After anything but
-  /// `renewed` no packet can change the gate any more, and the caller goes on with `renew`.
+  /// Tries to renew a lease for at most `time` by sending packets instead of a transaction. On any result but
+  /// `renewed`, the packets already sent can no longer change the gate, and the caller must fall back to `renew`.
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func renewByPackets(_ kind: LeaseKind, within time: Duration) throws(LeaseGateError) -> PacketRenewal {
@@ -123,7 +124,7 @@ extension LeaseGate {
       return try state.withLock { state throws(NetfilterRefusal) -> PacketRenewal in
         guard let sender = state.sender else { return .notSent }
         let outcome: PacketRenewal = sender.renew(kind, within: time, &state.socket)
-        // The counters come with the generation, which saves the question.
+        // The reply with the counters includes the ruleset generation, which saves a separate query for it.
         let known: UInt32? = state.generation
         state.isConfirmed = outcome == .renewed && known.map { UInt16(truncatingIfNeeded: $0) } == sender.generation
         guard sender.needsTicket else { return outcome }
@@ -137,19 +138,20 @@ extension LeaseGate {
     }
   }
 
-  /// Lets a lease live for this time from now, longer or shorter than it would have.
+  /// Sets a lease to expire `time` from now, which may lengthen or shorten it.
   ///
-  /// - Throws: `expired` when the lease does not live when the kernel comes to it, however long that takes;
-  ///   `notInstalled`, `refused`.
+  /// - Throws: `expired` if the lease has ended by the time the kernel processes the request; `notInstalled`,
+  ///   `refused`.
   package func renew(_ kind: LeaseKind = .node, for time: Duration) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .renew)
     let refusal = state.withLock { state -> NetfilterRefusal? in
-      // Taken out while it is used, so that its bytes have one owner and are not copied.
+      // The batch is removed from the cache while in use, so that its bytes are uniquely referenced and not copied.
       var batch = state.renewals.removeValue(forKey: kind) ?? changes.renew(kind, milliseconds: milliseconds)
       defer { state.renewals[kind] = batch }
       batch.setTime(milliseconds)
       while true {
-        // The kernel says whether others have changed anything, which saves the question.
+        // With the expected generation in the batch, the kernel reports other programs' changes without a separate
+        // query.
         let known = state.generation
         batch.setGeneration(known ?? 0)
         do throws(NetfilterRefusal) {
@@ -158,7 +160,8 @@ extension LeaseGate {
           state.sender?.noteRenewal(of: kind, for: .milliseconds(milliseconds))
           return nil
         } catch {
-          // Then once more, for any generation.
+          // ERESTART means that another program changed the ruleset, so the renewal is retried without an expected
+          // generation.
           (state.generation, state.isConfirmed) = (nil, false)
           guard known != nil, error.first.cause.code == ERESTART else { return error }
         }
@@ -167,10 +170,10 @@ extension LeaseGate {
     if let refusal { throw LeaseGateError(refusal, .renew) }
   }
 
-  /// Opens the gate for addresses, also draining ones, and renews the lease for this time, in one step. They must be among those
-  /// that it guards.
+  /// Opens the gate for the addresses, ending any drain, and renews the lease for `time`, in one transaction. The
+  /// addresses must be among those that the gate guards.
   ///
-  /// - Parameter most: How many are opened now. The others are left to `catchUp`.
+  /// - Parameter most: The maximum number of addresses to open at once. The rest are left to `catchUp`.
   /// - Throws: `expired` as for `renew`, and then nothing is opened; `notInstalled`, `refused`.
   package func open(_ addresses: [VirtualAddress], for time: Duration, most: Int = .max) throws(LeaseGateError) {
     let milliseconds = try Self.milliseconds(time, .open)
@@ -183,12 +186,13 @@ extension LeaseGate {
     if addresses.count > most { state.withLock { $0.backlog += addresses[most...] } }
   }
 
-  /// Leaves these addresses, which are held, open for TCP alone, in one step. The lease goes on as it is. They count as held, and drain
-  /// until they are opened or closed or a new lease begins, also in a gate that is restored. Link-local ones are closed.
+  /// Restricts held addresses to TCP traffic in one transaction, without changing the lease. They still count as held,
+  /// and drain until they are opened or closed or a new lease begins, even if the gate is restored. Link-local
+  /// addresses are closed instead.
   ///
-  /// Asks the calling thread's network namespace for the host's own IPv6 addresses.
+  /// Looks up the host's own IPv6 addresses in the calling thread's network namespace.
   ///
-  /// - Throws: `notInstalled`; `refused`, and the caller closes them.
+  /// - Throws: `notInstalled`; `refused`, after which the caller must close the addresses.
   package func drain(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
     var former: GuardedAddresses = self.addresses
     guard former.hasDrainRules else {
@@ -205,7 +209,7 @@ extension LeaseGate {
     try commit(&batch, .drain, isCounted: true)
   }
 
-  /// Closes the gate for these addresses at once, open or not. The lease goes on as it is.
+  /// Closes the gate for these addresses at once, whether or not they are open. The lease is unchanged.
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func close(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
@@ -217,24 +221,25 @@ extension LeaseGate {
     try commit(&batch, .close, isCounted: true)
   }
 
-  /// The same for all addresses, without the time that it takes to name thousands.
+  /// Closes the gate for all addresses by flushing the held sets, which is faster than listing thousands.
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func closeAll() throws(LeaseGateError) {
     state.withLock { $0.addresses.drain = GateDrain() }
     var batch = changes.closeAll()
-    // Where nothing was open, the kernel makes no generation.
+    // The commit is not counted, because the kernel does not advance the ruleset generation if the sets were already
+    // empty.
     try commit(&batch, .close)
     try catchUp(most: .max) { _ in false }
   }
 
-  /// Ends the lease, if there is one, and with that closes the gate for all addresses at once. Needs to know nothing but
-  /// the gate's name, so any process may do it in another's place. Nothing to do where the gate is not installed.
+  /// Ends the lease, which closes the gate for all addresses at once. Only the gate's name is needed, so any process
+  /// can do this on the agent's behalf. Does nothing if the gate is not installed.
   ///
   /// - Throws: `refused`, after it has tried for every table.
   package func end() throws(LeaseGateError) {
     var failure: LeaseGateError?
-    // Each on its own: where one has been removed, the others must close all the same.
+    // Each table gets its own transaction, so that the others still close if one has been removed.
     for table in LeaseGateTable.allCases {
       var batch = changes.end(table)
       do throws(LeaseGateError) {
@@ -247,10 +252,10 @@ extension LeaseGate {
   }
 }
 
-// MARK: - Questions
+// MARK: - Queries
 
 extension LeaseGate {
-  /// How long a lease still lives; nil when there is none.
+  /// Returns the time left of a lease in the kernel; nil if the lease has expired or was never begun.
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func remainingTime(of kind: LeaseKind = .node) throws(LeaseGateError) -> Duration? {
@@ -268,7 +273,7 @@ extension LeaseGate {
   package func held() throws(LeaseGateError) -> Set<IPAddress> {
     var addresses: Set<IPAddress> = []
     for table in [LeaseGateTable.ip, .ip6] {
-      // The address ends the key.
+      // The address is the last part of the key, since link-local keys begin with the interface name.
       let count = table == .ip ? 4 : 16
       for set in table.addressSets where set.isHeld {
         addresses.formUnion(try list(set, in: table).compactMap { IPAddress(bytes: $0.key.suffix(count)) })
@@ -281,8 +286,8 @@ extension LeaseGate {
 // MARK: - Transactions
 
 extension LeaseGate {
-  /// - Parameter isCounted: Whether it always makes a generation, and leaves in order what was. That saves a comparison, which costs
-  ///   as much as all addresses.
+  /// - Parameter isCounted: Whether the transaction always advances the ruleset generation and keeps a verified gate
+  ///   intact. The cached generation then stays valid, which saves comparing all addresses with the kernel's.
   func commit(
     _ batch: inout NetfilterBatch,
     _ operation: LeaseGateError.Operation,
@@ -299,7 +304,7 @@ extension LeaseGate {
     }
   }
 
-  /// The elements of a set of this gate, or of another one.
+  /// Returns the elements of an nftables set of this gate, or of `gate` if one is given.
   func list(
     _ set: LeaseGateSet,
     in table: LeaseGateTable,
@@ -308,7 +313,7 @@ extension LeaseGate {
     try list((gate ?? changes).list(set, in: table)) { LeaseGateElement.all(in: $0) }.flatMap { $0 }
   }
 
-  /// Reads a list of the kernel's.
+  /// Sends a netlink dump request, and parses each message of the reply with `read`.
   func list<Element: Sendable>(
     _ question: NetfilterBatch,
     _ read: (NetlinkMessage) -> Element?
@@ -320,10 +325,10 @@ extension LeaseGate {
     }
   }
 
-  /// Effectively unlimited, without overflowing the kernel's arithmetic.
+  /// The cap on a timeout, which is effectively unlimited but does not overflow the kernel's arithmetic.
   private static let longest = Duration.seconds(1_000_000_000)
 
-  /// Whole milliseconds as the kernel takes them.
+  /// Converts a timeout to whole milliseconds for the kernel. Throws if it is shorter than one tick.
   static func milliseconds(
     _ time: Duration,
     _ operation: LeaseGateError.Operation

@@ -1,11 +1,11 @@
-// The gate's transactions, spelled out.
+// Builds the gate's nf_tables transactions.
 //
-// The time of an element cannot be set anew by adding it again, so to renew means: delete the lease and add it with new
-// time, in one transaction, between which no packet comes. That it must be deleted first is the point: the deletion of
-// an element whose time is up fails, and with it the whole. So a process that is late, because it was stopped, starved
-// or waiting for another's transaction, changes nothing, whatever it believed when it sent. A transaction that opens
-// addresses starts with such a renewal; a transaction that begins a new lease also empties the held set. (Kernels from
-// 6.12 on can also change an element in place, but then a late renewal opens the gate.)
+// Adding a set element again does not reset its timeout. So a renewal deletes the lease and adds it with a new timeout,
+// in one atomic transaction. The deletion is what makes this safe: deleting an expired element fails, and the whole
+// transaction with it. So a process that was stopped, starved or waiting for another transaction changes nothing if it
+// comes too late. A transaction that opens addresses starts with such a renewal, and a transaction that begins a new
+// lease also empties the held set. (Kernels from 6.12 on can update an element in place, but then a late renewal would
+// open the gate.)
 
 import Base
 import CLinux
@@ -17,8 +17,8 @@ struct LeaseGateChanges {
   /// The name of the tables.
   let name: String
 
-  /// Makes the tables, in place of any that are there, and enters the first of the addresses. With a time, what is held of them
-  /// is open from the start.
+  /// Returns a transaction that creates or replaces the tables and guards the addresses in `first`. If `milliseconds`
+  /// is given, the lease starts too, so the addresses in `holding` are open at once.
   func install(
     _ addresses: GuardedAddresses,
     first: GuardedAddresses,
@@ -41,8 +41,9 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Gives the tables other addresses. With a time, the lease must live; without, it ends. The chains stay where they are
-  /// hooked in, and every packet meets either all of the old rules and sets or all of the new.
+  /// Returns a transaction that replaces the tables' address sets and rules. With `milliseconds` it renews the lease,
+  /// and fails if that has expired; with nil it ends the lease. The chains stay hooked in, and every packet meets
+  /// either all of the old rules and sets or all of the new.
   func update(_ addresses: GuardedAddresses, first: GuardedAddresses, holding: [VirtualAddress], milliseconds: UInt64?)
     -> NetfilterBatch
   {
@@ -61,7 +62,7 @@ struct LeaseGateChanges {
     }
   }
 
-  /// The same in the sets that are there: some addresses are taken out, others are entered, and the rules are written anew.
+  /// Returns a transaction that edits the existing sets, removing `gone` and adding `first`, and rewrites the rules.
   func amend(_ addresses: GuardedAddresses, gone: GuardedAddresses, first: GuardedAddresses, holding: [VirtualAddress])
     -> NetfilterBatch
   {
@@ -75,14 +76,15 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Guards more addresses. Held ones are open only during a lease, and the next lease begins with nothing held.
+  /// Returns a transaction that guards more addresses. Adding held ones is safe without a renewal, because they are
+  /// open only during a lease, and the next lease begins with nothing held.
   func enter(_ addresses: GuardedAddresses, holding: [VirtualAddress]) -> NetfilterBatch {
     .transaction { batch in
       for table in LeaseGateTable.allCases { enter(addresses, holding, in: table, &batch) }
     }
   }
 
-  /// Starts a lease. Of the addresses that need it, only those in `holding` are held then.
+  /// Returns a transaction that starts a lease. Of the addresses that need it, only those in `holding` are then held.
   func begin(_ kind: LeaseKind, _ addresses: GuardedAddresses, holding: [VirtualAddress], milliseconds: UInt64)
     -> NetfilterBatch
   {
@@ -98,14 +100,14 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Gives a lease new time, if it lives.
+  /// Returns a transaction that resets a lease's timeout, and fails if the lease has expired.
   func renew(_ kind: LeaseKind, milliseconds: UInt64) -> NetfilterBatch {
     .transaction { batch in
       for table in LeaseGateTable.allCases { renew(LeaseGateSet(kind), table, milliseconds, &batch) }
     }
   }
 
-  /// Gives the lease new time, if it lives, and holds some of the addresses besides.
+  /// Returns a transaction that renews the lease and marks `holding` as held. It fails if the lease has expired.
   ///
   /// - Parameter drained: The addresses whose drain has ended.
   func open(_ addresses: GuardedAddresses, holding: [VirtualAddress], drained: [VirtualAddress], milliseconds: UInt64)
@@ -122,11 +124,12 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Holds some of the addresses no more. For what is not guarded any more, the sets have no room, nor anything to close.
+  /// Returns a transaction that removes `holding` from the held sets. Addresses that are no longer guarded are skipped,
+  /// because the sets have no room for them and there is nothing to close.
   ///
   /// - Parameters:
-  ///   - drained: Those of them that may be draining.
-  ///   - next: The gate in which they drain from now on, if they do.
+  ///   - drained: The addresses of `holding` that may be draining.
+  ///   - next: The gate's new state if the addresses are to drain instead of closing completely.
   func close(
     _ addresses: GuardedAddresses,
     holding: [VirtualAddress],
@@ -146,7 +149,7 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Holds nothing any more.
+  /// Returns a transaction that empties all sets of held addresses.
   func closeAll() -> NetfilterBatch {
     .transaction { batch in
       for table in LeaseGateTable.allCases {
@@ -155,19 +158,19 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Ends the lease of one table, whether it lives or not.
+  /// Returns a transaction that ends the lease in one table, and succeeds even if it has already expired.
   func end(_ table: LeaseGateTable) -> NetfilterBatch {
     .transaction { batch in clear(.lease, in: table, &batch) }
   }
 
-  /// Removes the tables, whether they are there or not.
+  /// Returns a transaction that removes the gate's tables, and succeeds even if they do not exist.
   func remove() -> NetfilterBatch {
     .transaction { batch in
       for table in LeaseGateTable.allCases { self[table].delete(&batch) }
     }
   }
 
-  /// Lets only packets with this mark renew anything.
+  /// Returns a transaction after which only packets with the mark `ticket` can renew a lease.
   func replaceTicket(by ticket: UInt32) -> NetfilterBatch {
     let key: [UInt8] = withUnsafeBytes(of: ticket) { Array($0) }
     return .transaction { batch in
@@ -178,20 +181,18 @@ struct LeaseGateChanges {
     }
   }
 
-  /// Asks how many packets have renewed something in each of these tables.
+  /// Returns the queries for each table's count of packets that have renewed a lease.
   func readCounters(of tables: [LeaseGateTable]) -> NetfilterBatch {
     var batch = NetfilterBatch()
     for table in tables { batch.add(NFT_MSG_GETOBJ, family: table.family) { putCounter(into: &$0) } }
     return batch
   }
 
-  /// Asks for the tables of everybody.
+  /// Returns a dump request for all nf_tables tables, including those of other programs.
   static func listTables() -> NetfilterBatch { .question(NFT_MSG_GETTABLE, flags: NLM_F_DUMP) }
 
-  /// Asks for the rules of a table.
   func listRules(in table: LeaseGateTable) -> NetfilterBatch { self[table].listRules() }
 
-  /// Asks for the elements of a set.
   func list(_ set: LeaseGateSet, in table: LeaseGateTable) -> NetfilterBatch { self[table].list(set.rawValue) }
 
   private subscript(table: LeaseGateTable) -> NetfilterTable { NetfilterTable(name: name, family: table.family) }
@@ -206,7 +207,7 @@ extension LeaseGateChanges {
     for chain in table.chains { self[table].create(chain: chain.name, hook: chain.hook, &batch) }
   }
 
-  /// Creates the set for the ticket, empty, and the counter.
+  /// Creates the empty set for the mark that renewal packets must carry, and the counter of successful renewals.
   private func prepareForPackets(_ table: LeaseGateTable, _ batch: inout NetfilterBatch) {
     create(.ticket, size: 4, number: UInt32(table.addressSets.count + 2), in: table, &batch)
     batch.add(NFT_MSG_NEWOBJ, family: table.family, flags: NLM_F_CREATE) { message in
@@ -221,7 +222,7 @@ extension LeaseGateChanges {
     message.put(NFTA_OBJ_TYPE, UInt32(NFT_OBJECT_COUNTER))
   }
 
-  /// Gives a table its sets of addresses, and its chains the rules.
+  /// Creates a table's address sets, adds the addresses in `first` to them, and adds the rules to its chains.
   private func fill(
     _ table: LeaseGateTable,
     _ addresses: GuardedAddresses,
@@ -231,7 +232,7 @@ extension LeaseGateChanges {
   ) {
     for (number, set) in table.addressSets.enumerated() {
       let size = max(addresses.counts.room.size(of: set, in: table), 1)
-      // After the two leases.
+      // Set ids 0 and 1 belong to the two leases.
       create(set, size: size, number: UInt32(number + 2), in: table, &batch)
     }
     enter(first, held, in: table, &batch)
@@ -247,8 +248,9 @@ extension LeaseGateChanges {
   }
 
   /// - Parameters:
-  ///   - size: The most elements of a set without times, for which the kernel has a faster table; nil for timed elements.
-  ///   - number: Tells the table's sets apart within the transaction.
+  ///   - size: The capacity of a set without timeouts, which lets the kernel use a faster hash table; nil for a set
+  ///     whose elements have timeouts.
+  ///   - number: The set's id, unique among the table's sets in this transaction.
   private func create(
     _ set: LeaseGateSet,
     size: Int?,
@@ -264,8 +266,8 @@ extension LeaseGateChanges {
 // MARK: - Elements
 
 extension LeaseGateChanges {
-  /// Fails when the lease does not live. The other two tables vouch for that of IPv6, which packets renew only
-  /// where it is in use.
+  /// Deletes and re-adds the lease element, which fails if the lease has expired. The IPv6 table skips that check and
+  /// relies on the other two, because packets renew its lease only where IPv6 is in use.
   private func renew(
     _ set: LeaseGateSet,
     _ table: LeaseGateTable,
@@ -304,7 +306,7 @@ extension LeaseGateChanges {
     for set in table.addressSets { add(addresses.content(of: set, holding: held), to: set, in: table, &batch) }
   }
 
-  /// Takes addresses out of a set. Adding them first makes the deletion succeed in any case.
+  /// Removes addresses from a set. They are added first, because deleting a missing element would fail the transaction.
   private func takeOut(
     _ addresses: [VirtualAddress],
     of set: LeaseGateSet,

@@ -1,11 +1,11 @@
-// The ways in which the lease gate can fail, told apart by what the caller must do: go on without a gate, give up the
-// addresses, put the gate up again, or report.
+// The gate's errors, distinguished by what the caller must do: continue without a gate, give up the addresses,
+// reinstall the gate, or report the error.
 
 import CNetlink
 import Glibc
 import System
 
-/// Why the gate could not do what it was asked for.
+/// The reason why an operation on the gate failed.
 package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible {
   package enum Operation: String, Hashable, Sendable {
     case install
@@ -23,7 +23,7 @@ package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible 
 
   /// The kernel has no nf_tables, or does not let this process use it (CAP_NET_ADMIN): there can be no gate here.
   case unavailable(Errno)
-  /// It came too late: the time of the lease was up, or it was ended. Nothing was changed: what had closed stayed closed.
+  /// The lease had already expired or been ended. Nothing was changed, so the gate stays closed.
   case expired(Operation)
   /// The gate's tables, or parts of them, are gone: never installed, or removed by another program, `nft flush ruleset`
   /// for instance. Nothing was changed. The addresses may be unguarded until the gate is restored.
@@ -34,7 +34,7 @@ package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible 
   /// The kernel modules that a gate needs.
   package static let modules = "nf_tables nft_fib_ipv4 nft_fib_ipv6"
 
-  /// `renew lease gate: the lease had ended already`
+  /// A message such as `renew lease gate: the lease had ended already`.
   package var description: String {
     switch self {
     case .unavailable(let cause): "open nf_tables: \(cause)"
@@ -46,12 +46,13 @@ package enum LeaseGateError: Error, Hashable, Sendable, CustomStringConvertible 
 }
 
 extension LeaseGateError {
-  /// What a refusal means. The kernel says ENOENT for a missing table, set and element alike; but where the table or the
-  /// set is missing, the addition that follows each deletion fails as well.
+  /// Classifies the kernel's refusal of a transaction. The kernel returns ENOENT for a missing table, set or element
+  /// alike. If only deletions failed, the lease has expired, because a missing table or set also fails the addition
+  /// that follows.
   init(_ refusal: NetfilterRefusal, _ operation: Operation) {
     let deletion = Int32(NFNL_SUBSYS_NFTABLES) << 8 | Int32(NFT_MSG_DELSETELEM.rawValue)
     let failures = [refusal.first] + refusal.others
-    // Installing relies on no table, so what is missing then is missing in the kernel.
+    // Installing needs no existing table, so these errors mean that the kernel lacks a feature.
     if operation == .install, [ENOENT, EOPNOTSUPP, EAFNOSUPPORT].contains(refusal.first.cause.code) {
       let detail = "the kernel lacks one of the modules \(Self.modules), or nf_tables for ip, ip6 or arp"
       self = .refused(operation, Errno(code: refusal.first.cause.code, detail: detail))

@@ -1,5 +1,5 @@
-// How the kernel lists a set: messages that each hold a list of elements, each with its key and, in a set of timed
-// elements, the milliseconds that it has left (nf_tables.h).
+// Parses the kernel's dump of an nftables set. Each message holds a list of elements, each with its key and, in a set
+// with timeouts, the milliseconds that it has left (nf_tables.h).
 
 import CNetlink
 import Glibc
@@ -7,10 +7,10 @@ import Glibc
 /// An element of a set as the kernel lists it.
 struct LeaseGateElement {
   let key: [UInt8]
-  /// How long it still lives; nil for ever.
+  /// The time until the element expires; nil if it has no timeout.
   let remaining: Duration?
 
-  /// The elements in one message of the answer.
+  /// Returns the set elements in one netlink message of a dump.
   static func all(in message: NetlinkMessage) -> [LeaseGateElement] {
     message.attributes(after: MemoryLayout<nfgenmsg>.size)
       .filter { $0.type == Int(NFTA_SET_ELEM_LIST_ELEMENTS.rawValue) }

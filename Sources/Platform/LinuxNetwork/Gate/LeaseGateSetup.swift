@@ -1,16 +1,16 @@
-// Putting the gate up around some addresses, and around others.
+// Installs the gate, and changes which addresses it guards.
 //
-// An address takes the kernel some microseconds, so thousands take longer than a lease has to spare. A change names only what
-// differs, then, and a caller that is in a hurry says how many it has time for. The others are a backlog, which `catchUp` works
-// off. An address that stays guarded is guarded throughout.
+// Each address takes the kernel some microseconds, so thousands take longer than a lease has to spare. A change
+// therefore lists only the differences, and a caller in a hurry limits the number of addresses per call. The rest form
+// a backlog, which `catchUp` works off. An address that stays guarded is guarded throughout.
 
 import Base
 
 extension LeaseGate {
-  /// Puts the gate up around these addresses, in one step, in place of any that is there already, of an earlier incarnation or of
-  /// an agent that died. It is closed, and no lease runs.
+  /// Installs a closed gate for these addresses, with no lease. It atomically replaces any gate that an earlier agent
+  /// left.
   ///
-  /// - Parameter most: How many are guarded at once.
+  /// - Parameter most: The maximum number of addresses to guard at once. The rest are left to `catchUp`.
   /// - Throws: `refused`.
   package func install(_ addresses: GuardedAddresses, most: Int = .max) throws(LeaseGateError) {
     let first = addresses.first(most)
@@ -19,11 +19,11 @@ extension LeaseGate {
     note(addresses, backlog: addresses.all.dropFirst(most))
   }
 
-  /// Finds out whether the kernel would accept a gate around these addresses, and changes nothing.
+  /// Checks in a dry run whether the kernel would accept a gate for these addresses.
   ///
   /// - Throws: `refused`.
   package func rehearse(_ addresses: [VirtualAddress]) throws(LeaseGateError) {
-    // A gate that stands is proof enough, and a rollback would hold up its agent's transactions.
+    // An installed gate is proof enough, and the dry run's rollback would delay the running agent's transactions.
     guard !isInstalled else { return }
     let (all, none) = (GuardedAddresses(addresses), GuardedAddresses([]))
     var batch = changes.install(all, first: none, holding: [], milliseconds: nil, quorum: nil)
@@ -31,15 +31,16 @@ extension LeaseGate {
     try commit(&batch, .install)
   }
 
-  /// Whether a gate of this name stands, whichever process put it up.
+  /// Whether a gate of this name is installed, by any process.
   package var isInstalled: Bool { (try? list(.lease, in: .ip)) != nil }
 
   /// Reinstalls a gate that was removed or changed, open for `holding`, with the given lease and quorum lease.
   ///
-  /// Unlike all else this opens with no chain to protect it, because the chain went with the tables. So the caller must ask
-  /// its own clock whether its lease lives, before the call and again after it, and `end` what came too late.
+  /// Unlike other calls, this one opens addresses without the kernel checking that the old lease is still valid,
+  /// because that lease vanished with the tables. So the caller must check the lease against its own clock before and
+  /// after the call, and call `end` if it was too late.
   ///
-  /// - Parameter most: How many are guarded at once.
+  /// - Parameter most: The maximum number of addresses to guard at once. The rest are left to `catchUp`.
   /// - Throws: `refused`.
   package func restore(
     _ addresses: GuardedAddresses,
@@ -59,14 +60,15 @@ extension LeaseGate {
     note(addresses, backlog: addresses.all.dropFirst(most))
   }
 
-  /// Lets the gate guard these addresses from now on, in new sets, in one step and without a gap for those that stay.
+  /// Atomically replaces the gate's address sets, without a gap for the addresses that stay.
   ///
   /// - Parameters:
-  ///   - addresses: What is guarded from now on.
-  ///   - holding: Those of them that are open from now on, while the lease lives.
-  ///   - time: Renews the lease, as `renew` does. With nil the lease ends, if there is one, and nothing is held.
-  ///   - most: How many of those that are new are guarded at once.
-  /// - Throws: With a time `expired`, and the gate remains what it was; `notInstalled`, `refused`.
+  ///   - addresses: The addresses to guard.
+  ///   - holding: The addresses that are to be open while the lease is valid.
+  ///   - time: Renews the lease, as `renew` does. With nil, any lease ends and no address is held.
+  ///   - most: The maximum number of new addresses to guard at once.
+  /// - Throws: `expired` if `time` is given and the lease has ended, leaving the gate unchanged; `notInstalled`,
+  ///   `refused`.
   package func update(
     _ addresses: GuardedAddresses,
     holding: [VirtualAddress],
@@ -85,9 +87,11 @@ extension LeaseGate {
     note(addresses, backlog: later)
   }
 
-  /// The same in the sets that are there. The lease goes on as it is, and what stays remains open or closed.
+  /// Changes the guarded addresses by editing the existing sets. The lease is unchanged, and the addresses that stay
+  /// remain open or closed.
   ///
-  /// - Returns: Whether it did. It does not where the sets have no room, new ones are less work, or the tables are not its own.
+  /// - Returns: False, with nothing changed, if the sets are too small, new sets would be less work, or another program
+  ///   has replaced the tables.
   /// - Throws: `notInstalled`, `refused`.
   package func amend(
     _ addresses: GuardedAddresses,
@@ -106,7 +110,8 @@ extension LeaseGate {
     return true
   }
 
-  /// Takes the gate away, if it is there. From then on the addresses are not guarded: they should be gone by now.
+  /// Removes the gate if it is installed. The caller should remove the VIPs first, since nothing guards them
+  /// afterwards.
   ///
   /// - Throws: `refused`.
   package func remove() throws(LeaseGateError) { try remove(changes) }
@@ -118,7 +123,7 @@ extension LeaseGate {
 
   var addresses: GuardedAddresses { state.withLock { $0.addresses } }
 
-  /// The caller's addresses, with what drains of them now.
+  /// Returns `addresses` with the gate's current drain state filled in.
   func withDrain(_ addresses: GuardedAddresses) -> GuardedAddresses {
     var addresses: GuardedAddresses = addresses
     addresses.drain = state.withLock { $0.addresses.drain }
@@ -126,7 +131,7 @@ extension LeaseGate {
     return addresses
   }
 
-  /// - Parameter room: That of sets which were there already.
+  /// - Parameter room: The capacity of the sets if they were kept; nil if they were just created.
   private func note(
     _ addresses: GuardedAddresses,
     room: GuardedAddresses.Counts? = nil,
@@ -144,7 +149,7 @@ extension LeaseGate {
   /// Whether any addresses are still to be guarded or opened.
   package var isBehind: Bool { state.withLock { !$0.backlog.isEmpty } }
 
-  /// Guards so many of those, and opens them if they are held by now.
+  /// Guards up to `most` addresses from the backlog, and opens those for which `isHeld` is true.
   ///
   /// - Throws: `notInstalled`, `refused`.
   package func catchUp(most: Int, isHeld: (VirtualAddress) -> Bool) throws(LeaseGateError) {

@@ -1,6 +1,6 @@
-// The gate as nf_tables sees it: a table of Baton's own for each of IPv4, IPv6 and ARP. Traffic for a guarded address
-// passes while the address is held and the lease lives, and is dropped otherwise; no other program's chain is touched.
-// This is IPv4, as nft(8) lists it:
+// The gate's layout in nf_tables: Baton has its own table for each of IPv4, IPv6 and ARP. Traffic for a guarded address
+// passes while the address is held and the lease is valid, and is dropped otherwise. No other program's chain is
+// touched. This is IPv4, as nft(8) lists it:
 //
 //     table ip baton {
 //       set guarded { type ipv4_addr; size 4; elements = { 10.0.0.5, 10.0.0.6 } }
@@ -22,29 +22,29 @@
 //
 //         ip daddr @elected meta protocol @lease meta protocol @mandate accept
 //
-// The lease is one element, and the one key that every packet of a table has is its protocol. Each look into a set costs
-// a packet some 50 ns and each hook as much again, so there are as few of both as can be.
+// The lease is one set element, keyed by the protocol because that is the same for every packet in a table. Each set
+// lookup and each hook costs a packet about 50 ns, so the gate has as few of both as possible.
 //
-// Arriving packets are caught in `prerouting`, before connection tracking and NAT (priority −450), not in `input`: a
-// published port (DNAT) leaves the path to `input` before it gets there, and connections that are tracked already must
-// stop as well. Traffic that this host merely forwards to the holder is not local (`fib`) and passes. `fib` looks into
-// the main local table: a virtual address inside a VRF is closed by what is not resolved alone.
+// Arriving packets are filtered in `prerouting`, before connection tracking and NAT (priority −450), and not in
+// `input`: packets for a published port (DNAT) never reach `input`, and connections that are already tracked must stop
+// as well. Traffic that this host merely forwards to the master is not local (`fib`) and passes. `fib` consults only
+// the main local table, so for a VIP inside a VRF the gate blocks only ARP and neighbour discovery.
 //
-// In ARP and neighbour discovery it is the answers that are stopped, not the questions, so a closed host still hears
-// the announcements of the holder and its own packets find their way to it. An ARP answer names the address as its
-// sender (RFC 826); the kernel sends a neighbour advertisement for an address of its own from that address, so it is
-// caught with all ICMPv6 that leaves from there. (A rule on the target field would be one that nft 1.0 lists but cannot
-// load again.) Other traffic that a closed host sends from the address is no answer, since nothing arrives, and may
-// leave.
+// In ARP and neighbour discovery, the gate drops what leaves and not what arrives, so a closed host still hears the
+// master's announcements and can reach the VIP itself. An ARP reply names the VIP as its sender (RFC 826). The kernel
+// sends a neighbour advertisement from the advertised address, so it is dropped with all ICMPv6 from that source. (nft
+// 1.0 can list a rule on the target field, but cannot load it again.) A closed host's other traffic from the VIP may
+// leave: it cannot be a reply, since nothing arrives.
 //
-// A real server behind a balancer that lets it answer directly has the virtual address as well, on `lo`. There `direct` lets
-// packets through that the balancer sends it, on backups too; ARP and neighbour discovery stay closed. An address on the
-// interface that a packet came in by is the one that moves, and is not meant, unless that is a tunnel.
+// With direct return, a real server also has the VIP, on `lo`. The set `direct` lets the balancer's packets through to
+// it, on backups too, while ARP and neighbour discovery stay blocked. This exception does not cover a VIP on the
+// interface that the packet arrived on, which is the VIP that fails over, unless that interface is a tunnel.
 //
-// Addresses with a virtual MAC address are on interfaces of their own, which a group number tells from others. There are rules for
-// these interfaces where a configuration has any. None of them sends anything without a lease: a single frame would have the
-// switches send the next ones here. No other interface answers ARP for these addresses. And router advertisements end there,
-// from which the kernel would make an address and a default route. An interface that is given up has the next number.
+// VIPs with a virtual MAC address have their own interfaces, identified by an interface group number, and extra rules
+// if the configuration has any. These interfaces send nothing without a lease, because a single frame would make the
+// switches send the VIP's traffic to this host. No other interface answers ARP for these VIPs. Router advertisements
+// are dropped there, since the kernel would derive an address and a default route from them. An interface that is being
+// given up has the next group number.
 //
 //         oifgroup 7113 drop
 //         oifgroup 7112 meta protocol != @lease drop
@@ -54,8 +54,8 @@
 // RenewalPacket.swift has the rules by which a packet renews the lease, GateDrain.swift those for addresses that drain, and
 // GuardedPorts.swift those for health ports.
 //
-// Traffic over the loopback interface passes: no other host sees it. Packet sockets pass too, they lie below these
-// hooks: the agent must withhold its own announcements.
+// Traffic over the loopback interface passes, since no other host sees it. Packet sockets bypass these hooks, so the
+// agent must withhold its own announcements.
 
 import Base
 import CLinux
@@ -76,7 +76,8 @@ enum LeaseGateTable: CaseIterable {
     }
   }
 
-  /// The protocol of every packet that comes here, `ETH_P_…` (if_ether.h), in network order: the key of the lease.
+  /// The EtherType (`ETH_P_…`, if_ether.h) of all packets in this table, in network order. It is the lease element's
+  /// key.
   var packetProtocol: [UInt8] {
     switch self {
     case .ip: [0x08, 0x00]
@@ -85,7 +86,7 @@ enum LeaseGateTable: CaseIterable {
     }
   }
 
-  /// The sets of addresses. The leases are two more.
+  /// The table's sets of addresses, which excludes the two sets that hold the leases.
   var addressSets: [LeaseGateSet] {
     switch self {
     case .ip: [.guarded, .held, .elected, .draining, .direct]
@@ -94,7 +95,7 @@ enum LeaseGateTable: CaseIterable {
     }
   }
 
-  /// The chains that the table always has. Each costs every packet something.
+  /// The chains that the table always has. They are kept few, because each hook slows every packet.
   var chains: [LeaseGateChain] {
     switch self {
     case .ip: [.arriving]
@@ -108,35 +109,36 @@ enum LeaseGateTable: CaseIterable {
     let guardsOutput: Bool = addresses.virtual != nil || !addresses.ports.all.isEmpty
     let usual: [LeaseGateChain] = self == .ip && guardsOutput ? [.arriving, .leaving] : chains
     guard addresses.timeouts != nil else { return usual }
-    // A chain must be there before a rule leads to it.
+    // `renewing` comes first, because a chain must exist before a rule can jump to it.
     let renewing: [LeaseGateChain] = self == .arp ? [.renewing, .arriving] : [.renewing]
     return renewing + usual
   }
 
-  /// What stands in a set of this table for these addresses, each once.
+  /// Returns the distinct keys that represent these addresses in one of this table's sets.
   func keys(of addresses: [VirtualAddress], in set: LeaseGateSet) -> Set<LeaseGateKey> {
     let family: IPAddress.Family = self == .ip6 ? .v6 : .v4
     return Set(addresses.compactMap { $0.address.family == family ? set.key(of: $0).map(LeaseGateKey.init) : nil })
   }
 }
 
-/// An element of a set, as the kernel has it.
+/// The key of an nftables set element, as the kernel stores it.
 struct LeaseGateKey: Hashable {
   let bytes: [UInt8]
 
-  /// In one piece: thousands are compared between two heartbeats.
+  /// Hashes all bytes in one call for speed, because thousands of keys are compared between two heartbeats.
   func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
 }
 
 enum LeaseGateSet: String {
-  /// All virtual addresses that the host may ever answer for. Of link-local ones the address without its interface, so
-  /// that packets for others need but one look.
+  /// All VIPs that the host may ever answer for. Link-local ones appear without their interface, so that packets for
+  /// other addresses need only one lookup.
   case guarded
   /// Addresses that are open while the lease lives.
   case held
-  /// Addresses that are open while the quorum lease lives as well.
+  /// Addresses that are open only while both the node lease and the quorum lease are valid.
   case elected
-  /// The same for link-local addresses, which may be used on several interfaces and count together with one.
+  /// The counterparts of `guarded`, `held` and `elected` for link-local addresses. Their keys include the interface,
+  /// because the same link-local address may be used on several.
   case guardedLink = "guardedlink"
   case heldLink = "heldlink"
   case electedLink = "electedlink"
@@ -148,23 +150,22 @@ enum LeaseGateSet: String {
   case direct
   /// VIPs that have a virtual MAC address.
   case virtual
-  /// The leases: one timed element each, or none.
+  /// The sets for the node lease and the quorum lease. Each holds one element with a timeout while its lease is valid.
   case lease
   case quorumLease = "mandate"
-  /// The mark that a packet needs to renew them.
+  /// The packet mark that a packet must carry to renew a lease.
   case ticket
 
   init(_ kind: LeaseKind) { self = kind == .node ? .lease : .quorumLease }
 
-  /// Whether its elements are addresses that are open.
+  /// Whether the set lists addresses that the node holds, including draining ones.
   var isHeld: Bool { self == .held || self == .heldLink || self == .draining || isElected }
-  /// Whether they count together with an interface.
+  /// Whether the set's keys combine an interface name with a link-local address.
   var isOnLink: Bool { self == .guardedLink || self == .heldLink || self == .electedLink }
-  /// Whether these need a quorum lease.
+  /// Whether the set's addresses need a quorum lease.
   var isElected: Bool { self == .elected || self == .electedLink }
 
-  /// The type of the set's keys in a table, in nft's numbering of types, which the kernel only keeps, and their length in
-  /// bytes.
+  /// Returns the set's key type and key length in bytes. The type uses nft's numbering, which the kernel only stores.
   func key(in table: LeaseGateTable) -> (type: UInt32, length: UInt32) {
     // nft(8), `nft describe`: ipv4_addr 7, ipv6_addr 8, ether_type 10, mark 19, ifname 41; a concatenation has six bits for each.
     switch self {
@@ -176,7 +177,7 @@ enum LeaseGateSet: String {
     }
   }
 
-  /// An address as an element; nil where it does not belong in this set.
+  /// Returns the address's key in this set; nil if the address does not belong in the set.
   fileprivate func key(of virtual: VirtualAddress) -> [UInt8]? {
     switch self {
     case .guarded: return virtual.address.bytes
@@ -188,7 +189,7 @@ enum LeaseGateSet: String {
     }
   }
 
-  /// A name in IFNAMSIZ bytes, with its closing zero.
+  /// Returns an interface name padded with NUL bytes to IFNAMSIZ.
   static func key(ofInterface interface: String) -> [UInt8] {
     let name: [UInt8] = Array(interface.utf8.prefix(15))
     return name + repeatElement(0, count: 16 - name.count)
@@ -204,19 +205,19 @@ enum LeaseGateChain {
 
   var name: String { self == .arriving ? "arriving" : self == .renewing ? "renewing" : "leaving" }
 
-  /// The number of the hook in the table's family; nil for a chain that rules lead to.
+  /// The netfilter hook number in the table's family; nil for a regular chain, which is reached only by a jump.
   var hook: UInt32? {
     switch self {
     case .renewing: nil
-    // NF_ARP_IN has the same number.
+    // The ARP table uses this value too, since NF_ARP_IN has the same number.
     case .arriving: UInt32(NF_INET_PRE_ROUTING.rawValue)
     case .leaving: UInt32(NF_INET_LOCAL_OUT.rawValue)
-    // NF_ARP_OUT, whose header clashes with others.
+    // This is NF_ARP_OUT, written as a number because its C header clashes with other headers.
     case .resolving: 1
     }
   }
 
-  /// Before all that could change a packet or remember it: NF_IP_PRI_RAW_BEFORE_DEFRAG.
+  /// NF_IP_PRI_RAW_BEFORE_DEFRAG, so that the gate runs before anything that could alter or track a packet.
   static let priority: Int32 = -450
 
   func rules(in table: LeaseGateTable, around addresses: GuardedAddresses) -> [[NetfilterExpression]] {
@@ -229,7 +230,7 @@ enum LeaseGateChain {
       let silent: [[NetfilterExpression]] = table == .ip6 ? Self.withoutRouters(addresses) : []
       var passing: [[NetfilterExpression]] = Self.passing(table, addresses, at: offset, interface: NFT_META_IIFNAME)
       if addresses.timeouts != nil {
-        // Behind what is open, so that the traffic of the virtual addresses does not pay for it.
+        // The rule for renewal packets follows the rules that accept held VIPs, so that it does not slow their traffic.
         passing.insert(RenewalPacket.entrance(to: table), at: addresses.openings(.held, .elected).count)
       }
       if addresses.hasDrainRules { passing += GateDrain.arriving(in: table) }
@@ -247,7 +248,7 @@ enum LeaseGateChain {
       return silent + [[.network(6, count: 1), .compare(NFT_CMP_NEQ, [UInt8(IPPROTO_ICMPV6)]), .accept]]
         + passing + [
           .meta(NFT_META_OIF, NFT_CMP_EQ, Self.loopbackIndex) + [.accept],
-          // All but neighbour advertisements; the type is the first byte behind the header.
+          // A direct-return VIP may send any ICMPv6 except neighbour advertisements. The ICMPv6 type is at offset 40.
           [
             Self.address(table, at: 8), .lookup(.direct, isMember: true), .network(40, count: 1),
             .compare(NFT_CMP_NEQ, [Self.neighborAdvertisement]), .accept,
@@ -255,7 +256,8 @@ enum LeaseGateChain {
           [.counter, .drop],
         ]
     case .resolving:
-      // Answers or not. Hardware addresses of 6 bytes, protocol addresses of 4; the sender's is at 14 then.
+      // This matches ARP requests and replies with 6-byte hardware and 4-byte protocol addresses, and loads the
+      // sender's IP address from offset 14.
       let sender: [NetfilterExpression] = [
         .network(4, count: 2), .compare(NFT_CMP_EQ, [6, 4]), .network(14, count: 4),
       ]
@@ -269,7 +271,7 @@ enum LeaseGateChain {
 
   // MARK: Virtual MAC addresses
 
-  /// Lets nothing leave from a virtual MAC address without a lease.
+  /// Returns the rules that drop packets leaving a virtual-MAC interface that is retired or has no valid lease.
   private static func silence(_ addresses: GuardedAddresses) -> [[NetfilterExpression]] {
     guard let virtual = addresses.virtual else { return [] }
     let retired = GuardedAddresses.Virtual.retired(virtual.interfaceGroup)
@@ -280,7 +282,7 @@ enum LeaseGateChain {
     ]
   }
 
-  /// Lets no other interface answer for an address that has a virtual MAC address.
+  /// Returns the rule that drops ARP replies for a virtual-MAC VIP from any other interface.
   private static func elsewhere(_ addresses: GuardedAddresses) -> [[NetfilterExpression]] {
     guard let virtual = addresses.virtual else { return [] }
     let answer: [NetfilterExpression] = [
@@ -290,7 +292,7 @@ enum LeaseGateChain {
     return [answer + .meta(NFT_META_OIFGROUP, NFT_CMP_NEQ, virtual.interfaceGroup) + [.counter, .drop]]
   }
 
-  /// Lets no router advertisement in, also while an interface drains.
+  /// Returns the rules that drop router advertisements on virtual-MAC interfaces, including draining ones.
   private static func withoutRouters(_ addresses: GuardedAddresses) -> [[NetfilterExpression]] {
     guard let group = addresses.virtual?.interfaceGroup else { return [] }
     let groups: [UInt32] = addresses.hasDrainRules ? [group, GuardedAddresses.Virtual.retired(group)] : [group]
@@ -304,8 +306,8 @@ enum LeaseGateChain {
     ]
   }
 
-  /// Lets pass what concerns an open address, or no guarded one. In this order, because most packets of a host that serves
-  /// are for its virtual addresses.
+  /// Returns the rules that accept packets for an open VIP or an unguarded address. Open VIPs come first, because most
+  /// of a master's packets are for its VIPs.
   private static func passing(
     _ table: LeaseGateTable,
     _ addresses: GuardedAddresses,
@@ -317,7 +319,7 @@ enum LeaseGateChain {
       addresses.openings(.held, .elected).map { [address] + isOpen($0) }
       + [[address, .lookup(.guarded, isMember: false), .accept]]
     guard table == .ip6 else { return rules }
-    // Side by side in two registers of 16 bytes.
+    // The interface name and the address go into adjacent 16-byte registers, which form the concatenated set key.
     let onLink = [.meta(interface), NetfilterExpression.network(offset, count: 16, register: NFT_REG_2)]
     return rules + addresses.openings(.heldLink, .electedLink).map { onLink + isOpen($0) } + [
       [address, .mask(linkLocal.mask), .compare(NFT_CMP_EQ, linkLocal.prefix)] + onLink
@@ -329,12 +331,13 @@ enum LeaseGateChain {
     .network(offset, count: table == .ip ? 4 : 16)
   }
 
-  /// Lets the packet pass if what was loaded is held, and the lease lives, and the quorum lease where one is needed.
+  /// Returns the expressions that accept a packet if the loaded address is in `held` and the leases that it needs are
+  /// valid.
   private static func isOpen(_ held: LeaseGateSet) -> [NetfilterExpression] {
     [.lookup(held, isMember: true)] + isAlive(.node) + (held.isElected ? isAlive(.quorum) : []) + [.accept]
   }
 
-  /// Goes on while a lease lives.
+  /// Returns the expressions that match while the given lease is valid.
   static func isAlive(_ kind: LeaseKind) -> [NetfilterExpression] {
     [.meta(NFT_META_PROTOCOL), .lookup(LeaseGateSet(kind), isMember: true)]
   }
@@ -345,9 +348,9 @@ enum LeaseGateChain {
   )
   /// The loopback interface has this index in every network namespace (LOOPBACK_IFINDEX).
   static let loopbackIndex: UInt32 = 1
-  /// RFC 4861, section 4.2.
+  /// The ICMPv6 type of a router advertisement (RFC 4861, section 4.2).
   private static let routerAdvertisement: UInt8 = 134
-  /// RFC 4861, section 4.4.
+  /// The ICMPv6 type of a neighbour advertisement (RFC 4861, section 4.4).
   private static let neighborAdvertisement: UInt8 = 136
   /// `RTN_LOCAL` as `fib` loads it.
   private static let localKind = withUnsafeBytes(of: UInt32(RTN_LOCAL)) { Array($0) }

@@ -1,23 +1,23 @@
-// Detects outside changes to the gate: `nft flush ruleset`, a firewall that loads its rules again, a saved copy of the
-// gate itself. The gate does not listen to the events of nf_tables, because the kernel makes one for each element of
-// each set then, for everybody (Docs/Design/Rationale.md). It looks instead:
+// Detects outside changes to the gate, such as `nft flush ruleset`, a firewall reload, or a restored copy of the gate
+// itself. The gate does not subscribe to nf_tables events, because the kernel would then generate one for every element
+// of every program's sets (Docs/Design/Rationale.md). It polls instead:
 //
-// 1. Every transaction gives nf_tables a new generation. A renewal names the one that is known, and the kernel says if that
-//    is not the present one. Where nothing is renewed, to ask for the number costs a few microseconds.
-// 2. Only when another program has made a transaction, the gate's tables are compared with what should be there.
+// 1. Every transaction advances the ruleset generation. A renewal names the last known generation, and the kernel
+//    reports a mismatch. Without a renewal, querying the generation costs a few microseconds.
+// 2. Only after another program's transaction are the gate's tables compared with their expected contents.
 //
-// A table or rule that was removed and put back has another handle. So a copy is told from the original.
+// A table or rule that was removed and added again has a new handle, which tells a copy from the original.
 
 import Base
 import CNetlink
 import Glibc
 
-/// A table or a rule that was put up, by the number that the kernel gave it.
+/// Identifies an installed table or rule by the handle that the kernel assigned to it.
 struct LeaseGateMark: Hashable, Sendable {
   let family: UInt8
   let isRule: Bool
   let handle: UInt64
-  /// Of a table, such as `NFT_TABLE_F_DORMANT`.
+  /// The table's flags, such as `NFT_TABLE_F_DORMANT`; 0 for a rule.
   let flags: UInt32
 }
 
@@ -31,12 +31,13 @@ extension LeaseGate {
     }
   }
 
-  /// Whether the gate is as it was put up, around these addresses and with those open; whether the lease lives does not matter.
+  /// Returns whether the gate is still as installed, guarding `addresses` and holding `holding`. The lease is not
+  /// checked.
   ///
   /// - Throws: `refused`.
   package func isIntact(_ addresses: GuardedAddresses, holding: [VirtualAddress]) throws(LeaseGateError) -> Bool {
     let addresses: GuardedAddresses = withDrain(addresses)
-    // Asked first: what changes during the comparison makes another one necessary.
+    // The generation is read first, so that a change during the comparison triggers another comparison.
     let generation = state.withLock { $0.socket.generation() }
     do throws(LeaseGateError) {
       guard try hasItsMarks() else { return false }
@@ -53,12 +54,12 @@ extension LeaseGate {
     return true
   }
 
-  /// Whether the tables and rules are those that were put up.
+  /// Whether the kernel's tables and rules still have the handles that they got when the gate was installed.
   func hasItsMarks() throws(LeaseGateError) -> Bool { try readMarks() == state.withLock { $0.marks } }
 
-  /// Remembers the tables and rules that were just put up.
+  /// Remembers the handles of the tables and rules that were just installed.
   func noteMarks() {
-    // Without them the next comparison fails, and the gate is put up again.
+    // If the handles cannot be read, the next comparison fails and the gate is reinstalled.
     let marks = (try? readMarks()) ?? []
     state.withLock { $0.marks = marks }
   }
@@ -85,7 +86,7 @@ extension LeaseGate {
     return Set(names.filter { $0.hasPrefix(Self.prefix) && $0 != changes.name })
   }
 
-  /// Those of the addresses that the gate with this name guards as well; none where there is no such gate.
+  /// Returns the given addresses that the gate named `other` guards too; none if there is no such gate.
   ///
   /// - Throws: `refused`.
   package func addresses(
@@ -96,7 +97,7 @@ extension LeaseGate {
     for (table, set) in [(LeaseGateTable.ip, LeaseGateSet.guarded), (.ip6, .guarded), (.ip6, .guardedLink)] {
       do throws(LeaseGateError) {
         let keys = Set(try list(set, in: table, of: LeaseGateChanges(name: other)).map { LeaseGateKey(bytes: $0.key) })
-        // A link-local address counts together with its interface.
+        // A link-local address matches only on the same interface, so it is looked up in `guardedLink` alone.
         found += addresses.filter { address in
           address.address.isLinkLocal == (set == .guardedLink)
             && table.keys(of: [address], in: set).contains(where: keys.contains)
@@ -108,7 +109,7 @@ extension LeaseGate {
     return found
   }
 
-  /// Takes away the gate with this name, whose daemon is gone.
+  /// Removes the named gate of another cluster whose daemon is gone.
   ///
   /// - Throws: `refused`.
   package func remove(_ other: String) throws(LeaseGateError) { try remove(LeaseGateChanges(name: other)) }

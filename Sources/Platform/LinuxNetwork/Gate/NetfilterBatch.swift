@@ -1,8 +1,8 @@
-// A change of nf_tables under construction: a row of netlink messages between a "begin" and an "end" that the kernel
-// carries out as one transaction, all or nothing, seen by packets from one moment to the next (nfnetlink.h).
+// Builds an nf_tables transaction: a series of netlink messages between a "begin" and an "end" message, which the
+// kernel applies atomically, also as seen by packets (nfnetlink.h).
 //
-// libnl builds the messages and their nested attributes; the bytes are kept, because a renewal is the same bytes but for
-// the time. nf_tables writes its numbers in network order.
+// libnl builds the messages and their nested attributes. The bytes are kept, because successive renewals differ only in
+// the timeout. nf_tables uses network byte order for numbers.
 
 import Base
 import CLinux
@@ -12,16 +12,16 @@ import CNetlink
 struct NetfilterMessage: ~Copyable {
   private let message: OpaquePointer
   private var fits: Bool
-  /// Where times stand, from the start of the message.
+  /// The byte offsets of the element timeouts within the message.
   private var times: [Int] = []
 
   /// Starts a message.
   ///
   /// - Parameters:
-  ///   - type: The whole type, subsystem and operation.
+  ///   - type: The full netlink message type, which combines subsystem and operation.
   ///   - family: `NFPROTO_…`
   ///   - flags: `NLM_F_…`
-  ///   - resource: What the operation works on; only the brackets of a batch name one.
+  ///   - resource: The header's `res_id`, which only the begin and end messages of a batch use.
   fileprivate init?(type: Int32, family: UInt8, flags: Int32, resource: UInt16) {
     guard let message = nlmsg_alloc_size(Self.capacity) else { return nil }
     self.message = message
@@ -37,7 +37,7 @@ struct NetfilterMessage: ~Copyable {
   /// Room for a rule, or for `NetfilterBatch.elementsPerMessage` elements.
   private static let capacity = 8_192
 
-  /// Adds a text, with its closing zero.
+  /// Adds a NUL-terminated string attribute.
   mutating func put(_ attribute: some RawRepresentable<UInt32>, _ text: String) {
     note(nla_put_string(message, Int32(attribute.rawValue), text))
   }
@@ -53,7 +53,7 @@ struct NetfilterMessage: ~Copyable {
     put(attribute, bytes: bytes)
   }
 
-  /// Adds the time of an element, which can be changed later (`NetfilterBatch.setTime`).
+  /// Adds a set element's timeout in milliseconds, which `NetfilterBatch.setTime` can change later.
   mutating func put(time: UInt64) {
     put(NFTA_SET_ELEM_TIMEOUT, time)
     if fits, let header = nlmsg_hdr(message) {
@@ -61,7 +61,7 @@ struct NetfilterMessage: ~Copyable {
     }
   }
 
-  /// Adds an attribute that holds others.
+  /// Adds a nested attribute, which `content` fills.
   mutating func nest(_ attribute: some RawRepresentable<UInt32>, _ content: (inout NetfilterMessage) -> Void) {
     guard let start = nla_nest_start(message, Int32(attribute.rawValue)) else {
       fits = false
@@ -75,8 +75,8 @@ struct NetfilterMessage: ~Copyable {
     if result < 0 { fits = false }
   }
 
-  /// Puts the finished message behind the bytes given, and the places of its times behind the others; false when
-  /// something did not fit into it.
+  /// Appends the finished message to `bytes`, and the offsets of its timeouts to `places`. Returns false if the message
+  /// overflowed.
   fileprivate func append(to bytes: inout [UInt8], _ places: inout [Int]) -> Bool {
     guard fits, let header = nlmsg_hdr(message) else { return false }
     for time in times { places.append(bytes.count + time) }
@@ -89,20 +89,21 @@ struct NetfilterMessage: ~Copyable {
 
 /// Messages for one send(2).
 struct NetfilterBatch {
-  /// The messages, one behind the other.
+  /// The serialised netlink messages, concatenated.
   private(set) var bytes: [UInt8] = []
   /// Where each message starts.
   private var starts: [Int] = []
-  /// Where a transaction names the generation that it is made for.
+  /// The byte offset of the transaction's expected ruleset generation; nil if the batch is no transaction.
   private var generationPlace: Int?
-  /// Where the times of its elements stand.
+  /// The byte offsets of the set elements' timeouts.
   private var timePlaces: [Int] = []
   /// The most set elements to put into one message: with keys of 40 bytes they take 52 bytes each.
   static let elementsPerMessage = 128
-  /// Whether all that was said is in `bytes`.
+  /// Whether every message was built without an overflow or a failed allocation.
   private(set) var isComplete = true
 
-  /// One transaction of the changes that `content` adds. The kernel acknowledges the last, and names each that fails.
+  /// Returns one transaction with the changes that `content` adds. The kernel acknowledges the last message, and
+  /// reports an error for each message that fails.
   static func transaction(_ content: (inout NetfilterBatch) -> Void) -> NetfilterBatch {
     var batch = NetfilterBatch()
     batch.bracket(NLMSG_MIN_TYPE) { $0.put(NFNL_BATCH_GENID, UInt32(0)) }
@@ -113,12 +114,13 @@ struct NetfilterBatch {
     return batch
   }
 
-  /// Makes a transaction a dry run. Without its end the kernel checks and acknowledges it, and then rolls it back.
+  /// Makes a transaction a dry run by removing its end message. The kernel then checks it, acknowledges it and rolls it
+  /// back.
   mutating func omitCommit() {
     if let end = starts.popLast() { bytes.removeSubrange(end...) }
   }
 
-  /// A question on its own, outside a transaction.
+  /// Returns a batch with a single query, outside any transaction.
   static func question(
     _ operation: nf_tables_msg_types,
     family: UInt8 = UInt8(AF_UNSPEC),
@@ -140,14 +142,15 @@ struct NetfilterBatch {
     append(Int32(NFNL_SUBSYS_NFTABLES) << 8 | Int32(operation.rawValue), family, flags, 0, content)
   }
 
-  /// Gives all messages this sequence number, by which their answers are known.
+  /// Sets the netlink sequence number of all messages, by which their replies are recognised.
   mutating func setSequence(_ number: UInt32) {
     bytes.withUnsafeMutableBytes { bytes in
       for start in starts { bytes.storeBytes(of: number, toByteOffset: start + 8, as: UInt32.self) }
     }
   }
 
-  /// Has the kernel refuse the transaction (ERESTART) if this is not the generation of nf_tables any more; 0 for any.
+  /// Makes the kernel refuse the transaction with ERESTART unless the ruleset generation is `number`. 0 disables the
+  /// check.
   mutating func setGeneration(_ number: UInt32) {
     guard let generationPlace else { return }
     bytes.withUnsafeMutableBytes {
@@ -155,14 +158,14 @@ struct NetfilterBatch {
     }
   }
 
-  /// Gives all elements that it adds this time, in milliseconds.
+  /// Overwrites the timeout of every timed set element in the batch.
   mutating func setTime(_ milliseconds: UInt64) {
     bytes.withUnsafeMutableBytes { bytes in
       for place in timePlaces { bytes.storeBytes(of: milliseconds.bigEndian, toByteOffset: place, as: UInt64.self) }
     }
   }
 
-  /// `NFNL_MSG_BATCH_BEGIN` or `NFNL_MSG_BATCH_END`, which name the subsystem that the batch is for.
+  /// Appends a `NFNL_MSG_BATCH_BEGIN` or `NFNL_MSG_BATCH_END` message, which names nf_tables as the batch's subsystem.
   private mutating func bracket(_ type: Int32, _ content: (inout NetfilterMessage) -> Void = { _ in }) {
     append(type, UInt8(AF_UNSPEC), 0, UInt16(NFNL_SUBSYS_NFTABLES), content)
   }

@@ -1,5 +1,5 @@
-// What rules of nf_tables are made of: each expression loads something of the packet into a register, or compares what
-// is in one and ends the rule on a mismatch (nf_tables.h). Rules read like nft(8) shows them:
+// The expressions that make up nf_tables rules. Most load packet data into a register, or compare a register and end
+// the rule on a mismatch (nf_tables.h). A rule lists them in the order in which nft(8) shows them:
 // `ip daddr @held meta protocol @lease accept`.
 
 import Base
@@ -7,9 +7,9 @@ import CLinux
 import CNetlink
 import Glibc
 
-/// A step of a rule.
+/// One expression of an nf_tables rule.
 enum NetfilterExpression {
-  /// Loads a fact about the packet.
+  /// Loads packet metadata, such as the interface or the mark, into the register.
   case meta(nft_meta_keys)
   /// Loads bytes of the network header.
   case network(UInt32, count: UInt32, register: nft_registers = NFT_REG_1)
@@ -19,36 +19,36 @@ enum NetfilterExpression {
   case transport(UInt32, count: UInt32, register: nft_registers = NFT_REG_1)
   /// Loads these bytes.
   case constant([UInt8])
-  /// Writes what was loaded into a header. A checksum of the transport header that covers these bytes has to be corrected.
+  /// Writes the register into a packet header. Set `correctsChecksum` if the transport checksum covers these bytes.
   case write(nft_payload_bases, UInt32, count: UInt32, correctsChecksum: Bool = false)
-  /// Loads the kind of the packet's destination address, `RTN_…`: whether it is one of the host's own, or one of those on the
-  /// interface that the packet came in by.
+  /// Loads the route type (`RTN_…`) of the destination address, which tells whether the address is local. With
+  /// `onArrival`, only addresses of the incoming interface count as local.
   case destinationKind(onArrival: Bool)
-  /// Loads what conntrack makes of the packet, as a bit: the lowest stands for invalid.
+  /// Loads the packet's conntrack state as a bit mask, in which the lowest bit means invalid.
   case conntrackState
-  /// Keeps the bits of what was loaded that are set here.
+  /// Applies a bitwise AND with these bytes to the register.
   case mask([UInt8])
-  /// Goes on when what was loaded equals the bytes, or differs from them.
+  /// Continues the rule only if the register compares to these bytes as the operator requires.
   case compare(nft_cmp_ops, [UInt8])
-  /// Goes on when what was loaded is in the set, or is not.
+  /// Continues the rule only if the register's value is in the named set, or is not if `isMember` is false.
   case lookup(String, isMember: Bool)
-  /// Loads what a map has for what was loaded, and goes on if it has anything.
+  /// Replaces the register's value by its entry in the named map, and ends the rule if there is none.
   case map(String)
-  /// Adds what was loaded to a set, and goes on unless the set is full.
+  /// Adds the register's value to the named set, and ends the rule if the set is full.
   case add(String)
-  /// Gives the element that was loaded this timeout from now, and adds it if it is not there.
+  /// Resets the timeout of the set element whose key is in the register, and adds the element if it is missing.
   case update(String, milliseconds: UInt64)
   /// Counts the packets in a counter of the table, which can be read by its name.
   case namedCounter(String)
-  /// Goes on in another chain of the table, and does not come back.
+  /// Continues in the named chain of the table without returning (`goto`).
   case goTo(String)
   /// Counts the packets that come this far.
   case counter
   /// Exempts the packet from connection tracking.
   case notrack
-  /// Sends the frame out of the interface whose index was loaded.
+  /// Sends the frame out of the interface whose index is in the register.
   case forward
-  /// The same with a copy.
+  /// Sends a copy of the frame out of the interface whose index is in the register.
   case duplicate
   /// Passes the packet on to other programs' chains.
   case accept
@@ -56,11 +56,11 @@ enum NetfilterExpression {
   /// Drops a TCP segment, and answers it with a reset.
   case reset
 
-  /// Adds this as an element of a rule's list of expressions.
+  /// Serialises this expression as an element of a rule's expression list.
   func put(into message: inout NetfilterMessage) {
     message.nest(NFTA_LIST_ELEM) { message in
       message.put(NFTA_EXPR_NAME, name)
-      // A counter starts at zero without being told.
+      // A counter needs no data attribute, since it starts at zero by default.
       if case .counter = self { return }
       message.nest(NFTA_EXPR_DATA) { putData(into: &$0) }
     }
@@ -178,16 +178,16 @@ enum NetfilterExpression {
 }
 
 extension [NetfilterExpression] {
-  /// Goes on when the fact about the packet compares so with this value; nf_tables keeps facts in host order.
+  /// Returns expressions that compare packet metadata with `value`. nf_tables keeps metadata in host byte order.
   static func meta(_ key: nft_meta_keys, _ operation: nft_cmp_ops, _ value: some FixedWidthInteger) -> Self {
     [.meta(key), .compare(operation, Swift.withUnsafeBytes(of: value) { Array<UInt8>($0) })]
   }
 
-  /// Goes on for TCP, also in fragments and behind extension headers.
+  /// Matches TCP packets, also in fragments and behind extension headers.
   static var isTCP: Self { .meta(NFT_META_L4PROTO, NFT_CMP_EQ, UInt8(IPPROTO_TCP)) }
 
-  /// Goes on for an ICMP error about a TCP packet: destination unreachable, which includes fragmentation needed, and in IPv6 also
-  /// packet too big. The header of that packet follows 8 bytes of ICMP.
+  /// Matches an ICMP error about a TCP packet: destination unreachable, which includes fragmentation needed, and in
+  /// IPv6 also packet too big. The quoted packet's header follows the 8 bytes of the ICMP header.
   static func isTCPError(_ family: IPAddress.Family) -> Self {
     var rule: Self = .meta(NFT_META_L4PROTO, NFT_CMP_EQ, UInt8(family == .v4 ? IPPROTO_ICMP : IPPROTO_ICMPV6))
     rule += [.transport(0, count: 1), family == .v4 ? .compare(NFT_CMP_EQ, [3]) : .compare(NFT_CMP_LTE, [2])]

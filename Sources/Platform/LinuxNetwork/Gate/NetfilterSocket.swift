@@ -1,8 +1,8 @@
-// Transactions to nf_tables and their verdicts.
+// Sends transactions to nf_tables and reads their results.
 //
-// The kernel works a transaction off before send(2) returns, and by then its verdict lies in the receive buffer: so the
-// caller knows at once and never waits for an answer. The one thing that can hold it up is another transaction in the
-// same namespace, because the kernel takes them one after the other.
+// The kernel processes a transaction before send(2) returns, and the result is in the receive buffer by then, so the
+// caller never waits for a reply. Only another transaction in the same network namespace can delay the call, because
+// the kernel serialises them.
 
 import CLinux
 import CNetlink
@@ -29,19 +29,19 @@ struct NetfilterSocket: ~Copyable, Sendable {
     }
     setReceiveBuffer(socket.number, bytes: Self.receiveBuffer)
     setSendBuffer(socket.number, bytes: Self.sendBuffer)
-    // Short acknowledgements that say why: both are refinements, so an old kernel's refusal does no harm.
+    // These options shorten acknowledgements and add error texts. Both are optional, so an old kernel may refuse them.
     setSocketOption(socket.number, level: SOL_NETLINK, NETLINK_CAP_ACK, to: 1)
     setSocketOption(socket.number, level: SOL_NETLINK, NETLINK_EXT_ACK, to: 1)
   }
 
-  /// Questions about the interfaces of the socket's network namespace.
+  /// Looks up interfaces in the socket's network namespace.
   var interfaces: InterfaceQuery { InterfaceQuery(socket: socket.number) }
 
   /// Room for an error about every message of the largest transaction.
   private static let receiveBuffer: Int32 = 1 << 20
   /// A transaction is one datagram; this holds about twenty thousand addresses.
   private static let sendBuffer: Int32 = 4 << 20
-  /// How many datagrams one answer may take: a table of a million addresses fits.
+  /// The maximum number of datagrams in one reply, which is enough for a table of a million addresses.
   private static let answerDatagrams = 4_096
 
   /// Carries out a transaction.
@@ -72,7 +72,8 @@ struct NetfilterSocket: ~Copyable, Sendable {
       case .success(let count?): datagram = buffer[..<count]
       case .success(nil): continue
       case .failure(let error):
-        // Nothing left: either all was said, or the kernel had no memory to say it.
+        // EAGAIN means that no reply is left: either all errors have been read, or the kernel had no memory for the
+        // reply.
         guard error.code == EAGAIN else { throw NetfilterRefusal(error) }
         throw refusal ?? NetfilterRefusal(ENOBUFS, "the kernel did not acknowledge it")
       }
@@ -95,7 +96,7 @@ struct NetfilterSocket: ~Copyable, Sendable {
     throw NetfilterRefusal(EOVERFLOW, "the answer does not end")
   }
 
-  /// Reads a list of the kernel's.
+  /// Sends a dump request and returns the messages that `read` parses, retrying if the dump was interrupted.
   mutating func list<Element>(_ question: NetfilterBatch, _ read: (NetlinkMessage) -> Element?) throws(NetfilterRefusal)
     -> [Element]
   {
@@ -118,7 +119,7 @@ struct NetfilterSocket: ~Copyable, Sendable {
     sequence &+= 1
     generationQuestion.setSequence(sequence)
     guard (try? send(generationQuestion.bytes)) != nil else { return nil }
-    // The answer lies there by now, behind what an earlier question may have left.
+    // The reply is already queued, possibly behind leftover replies to an earlier request.
     while case .success(let count) = receiveNetlink(socket.number, into: &buffer) {
       for message in NetlinkMessage.all(in: buffer[..<(count ?? 0)]) where message.sequence == sequence {
         return message.netfilterAttributes.number(NFTA_GEN_ID)
@@ -127,8 +128,8 @@ struct NetfilterSocket: ~Copyable, Sendable {
     return nil
   }
 
-  /// Sends questions that have one answer each, or one error, and hands those over in order. Unlike a list, these are not
-  /// disturbed by another program's transaction.
+  /// Sends `count` queries that each get one reply or error, and passes those to `read` in order. Unlike a dump, such
+  /// queries are not interrupted by another program's transaction.
   mutating func askEach(_ questions: inout NetfilterBatch, count: Int, _ read: (NetlinkMessage) -> Void) {
     sequence &+= 1
     questions.setSequence(sequence)
@@ -149,11 +150,11 @@ struct NetfilterSocket: ~Copyable, Sendable {
   }
 }
 
-/// Why a request was not carried out. The kernel goes through a transaction to its end and names every message of it that
-/// fails, so that what fails and what does not tells more than the first cause alone.
+/// The errors of a refused request. The kernel processes a transaction to its end and reports every message that fails,
+/// and the pattern of failures tells more than the first error alone.
 struct NetfilterRefusal: Error {
   struct Failure {
-    /// The message's type; nil when it is not about one message.
+    /// The netlink type of the message that failed; nil if the error concerns no single message.
     var type: Int32?
     let cause: Errno
   }
@@ -175,14 +176,14 @@ struct NetfilterRefusal: Error {
 }
 
 extension NetfilterRefusal.Failure {
-  /// Reads an `NLMSG_ERROR` or `NLMSG_DONE` message; nil when it acknowledges.
+  /// Parses an `NLMSG_ERROR` or `NLMSG_DONE` message; nil if the message reports success.
   fileprivate init?(_ message: NetlinkMessage) {
     guard let verdict = NetlinkAcknowledgement(message) else {
       self.init(cause: Errno(code: EPROTO))
       return
     }
     guard let cause = verdict.error else { return nil }
-    // The header of the message that failed follows the error's number; its type is at 4 in there (netlink(7)).
+    // The failed message's header follows the 4-byte error code, and has its type at offset 4 (netlink(7)).
     self.init(type: message.payload.read(UInt16.self, at: 8).map(Int32.init), cause: cause)
   }
 }

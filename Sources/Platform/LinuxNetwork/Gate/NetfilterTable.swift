@@ -1,4 +1,4 @@
-// The messages that change a table of nf_tables, whatever it is for.
+// Builds the netlink messages that change or query any nf_tables table.
 
 import Base
 import CNetlink
@@ -18,20 +18,20 @@ struct NetfilterTable {
     }
   }
 
-  /// Deletes the table, whether it is there or not.
+  /// Deletes the table, and succeeds even if the table does not exist.
   func delete(_ batch: inout NetfilterBatch) {
-    // Deleting what is not there would fail, and creating what is there does not.
+    // Creating the table first never fails, whereas deleting a missing table would fail the transaction.
     create(&batch)
     batch.add(NFT_MSG_DELTABLE, family: family) { $0.put(NFTA_TABLE_NAME, name) }
   }
 
   // MARK: Chains
 
-  /// Creates a chain that lets everything pass, or leaves it as it is.
+  /// Creates a chain that accepts all packets, unless the chain exists.
   ///
   /// - Parameters:
-  ///   - hook: Its number in the table's family; nil for a chain that rules lead to.
-  ///   - device: The interface, in the family `netdev`.
+  ///   - hook: The netfilter hook number in the table's family; nil for a regular chain, reached only by a jump.
+  ///   - device: The interface to attach to, in the family `netdev`.
   func create(
     chain: String,
     hook: UInt32? = nil,
@@ -73,10 +73,10 @@ struct NetfilterTable {
   // MARK: Sets
 
   /// - Parameters:
-  ///   - key: Its type in nft's numbering, which the kernel only keeps, and its length in bytes.
+  ///   - key: The key's type in nft's numbering, which the kernel only stores, and its length in bytes.
   ///   - flags: `NFT_SET_…`
-  ///   - size: The most elements.
-  ///   - number: Tells the table's sets apart within the transaction.
+  ///   - size: The maximum number of elements.
+  ///   - number: The set's id, unique among the table's sets in this transaction.
   func create(
     set: String,
     key: (type: UInt32, length: UInt32),
@@ -97,8 +97,8 @@ struct NetfilterTable {
   }
 
   /// - Parameters:
-  ///   - value: What a map has for them.
-  ///   - milliseconds: Their time; nil for ever.
+  ///   - value: The value for all these keys, if the set is a map.
+  ///   - milliseconds: The elements' timeout; nil if they never expire.
   func add(
     _ keys: [[UInt8]],
     to set: String,
@@ -112,7 +112,7 @@ struct NetfilterTable {
     }
   }
 
-  /// Fails for an element that is not there.
+  /// Deletes elements from a set. The transaction fails if one of them is missing.
   func delete(_ keys: [[UInt8]], from set: String, _ batch: inout NetfilterBatch) {
     change(keys, of: set, NFT_MSG_DELSETELEM, &batch) { _ in }
   }
@@ -150,7 +150,7 @@ struct NetfilterTable {
     message.put(NFTA_SET_ELEM_LIST_SET, set)
   }
 
-  // MARK: Questions
+  // MARK: Queries
 
   /// Asks for the rules of all chains.
   func listRules() -> NetfilterBatch {
@@ -164,6 +164,7 @@ struct NetfilterTable {
 }
 
 extension Duration {
-  /// This span as the timeout of a set's element, in milliseconds. Less than a tick would be for ever.
+  /// This duration as a set element's timeout in milliseconds. It is at least two ticks, because the kernel would treat
+  /// less than one tick as infinite.
   var elementTimeout: UInt64 { UInt64(clamping: max(self, LeaseGate.tick * 2).nanoseconds / 1_000_000) }
 }

@@ -10,13 +10,15 @@
 //       drop
 //     }
 //
-// - `update` alone would add an element that has expired. The lookup before it keeps a late packet from doing so. (The two are
-//   adjacent steps in one softirq, not one atomic step. A lease that is ended between them lives on in that one table; the
-//   packet for the next table then fails, and the agent steps down.)
-// - The ticket is a random mark, which only a privileged program can set. A packet needs that, `lo`, and the right content.
-// - A packet socket passes no output chain, and these chains come before the usual ones on the way in. So the host's firewall
-//   neither drops the packets nor changes their marks, and never sees them.
-// - The counter is the receipt. The kernel usually handles a packet before send(2) returns, but may leave it to another thread.
+// - `update` alone would add an expired element again, so the lookup before it stops a late packet. (The two are
+//   adjacent steps in one softirq, not one atomic step. A lease that is ended between them survives in that one table;
+//   the packet for the next table then fails, and the agent steps down.)
+// - The ticket is a random packet mark, which only a privileged program can set. A renewal packet must carry it, arrive
+//   on `lo`, and have the right content.
+// - A packet socket bypasses the output chains, and the gate's chains run before the usual ones on the way in. So the
+//   host's firewall never sees the packets, and can neither drop them nor change their marks.
+// - The counter confirms the renewal. The kernel usually handles a packet before send(2) returns, but may defer it to
+//   another thread.
 
 import Base
 import CLinux
@@ -27,19 +29,21 @@ import Glibc
 struct RenewalPacket {
   let table: LeaseGateTable
   let kind: LeaseKind
-  /// Which of the timeouts it asks for.
+  /// The index of the requested timeout in `RenewalTimeouts.all`.
   let position: Int
 
-  /// The name of the counter of packets that have renewed something.
+  /// The name of the nftables counter of packets that have renewed a lease.
   static let counter: String = "renewed"
-  /// All frames are as long as the longest, that of IPv6, so that one call sends them.
+  /// All frames are padded to the length of the longest, the IPv6 frame, so that one call can send them all.
   static let frameSize: Int = 54
 
-  /// For experiments (RFC 3692), and "no next header" (RFC 8200): without a gate, nothing answers them.
+  /// The IPv4 protocol for experiments (RFC 3692) and IPv6's "no next header" (RFC 8200), chosen so that nothing
+  /// answers a renewal packet if the gate is missing.
   private static let ipProtocol: UInt8 = 253
   private static let nextHeader: UInt8 = 59
 
-  /// Selects the rule. It stands in the TTL, the hop limit or the ARP operation, where no real operation is that high.
+  /// The number that selects the renewal rule, and thus the lease and its timeout. It is carried in the TTL, the hop
+  /// limit or the ARP operation, and is higher than any real ARP operation.
   private var code: UInt8 { UInt8(truncatingIfNeeded: (kind == .quorum ? 200 : 100) + position) }
 
   /// The Ethernet frame.
@@ -55,7 +59,7 @@ struct RenewalPacket {
       for _ in 0..<2 { packet += IPAddress(v6: 1).bytes }
     case .arp: packet = [0, 1, 0x08, 0x00, 6, 4, 0, code]
     }
-    // Broadcast, since `lo` may have been given a MAC address.
+    // The destination is the broadcast address, since `lo` may have been given a MAC address.
     var frame: [UInt8] = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0]
     frame += table.packetProtocol
     frame += packet
@@ -63,7 +67,7 @@ struct RenewalPacket {
     return frame
   }
 
-  /// The rule that leads such packets, and no others, to the chain `renewing`.
+  /// Returns the rule that sends renewal packets, and no others, to the chain `renewing`.
   static func entrance(to table: LeaseGateTable) -> [NetfilterExpression] {
     var rule: [NetfilterExpression] = .meta(NFT_META_IIF, NFT_CMP_EQ, LeaseGateChain.loopbackIndex)
     rule += [.meta(NFT_META_MARK), .lookup(LeaseGateSet.ticket.rawValue, isMember: true)]
@@ -76,7 +80,7 @@ struct RenewalPacket {
     return rule
   }
 
-  /// The rules of that chain.
+  /// Returns the rules of the chain `renewing`: one for each lease and timeout, and a final drop.
   static func rules(in table: LeaseGateTable, around addresses: GuardedAddresses) -> [[NetfilterExpression]] {
     let kinds: [LeaseKind] = addresses.elected.isEmpty ? [.node] : [.node, .quorum]
     var rules: [[NetfilterExpression]] = []
@@ -99,7 +103,7 @@ struct RenewalPacket {
     let set = LeaseGateSet(kind)
     let milliseconds = UInt64(clamping: timeout.nanoseconds / 1_000_000)
     rule += [.meta(NFT_META_PROTOCOL), .lookup(set.rawValue, isMember: true)]
-    // Loaded again, since nft(8) can list a value only where it is used once.
+    // The protocol is loaded again, because nft(8) can list a rule only if each loaded value is used once.
     rule += [.meta(NFT_META_PROTOCOL), .update(set.rawValue, milliseconds: milliseconds)]
     rule += [.namedCounter(Self.counter), .drop]
     return rule
