@@ -10,7 +10,8 @@
 // address detection, so it gets one of the host's own addresses instead.
 //
 //     arp operation request arp saddr ip @draining meta protocol @lease arp saddr ip set 0.0.0.0 accept
-//     ip6 saddr @draining icmpv6 type nd-neighbor-solicit meta protocol @lease ip6 saddr set oifname map @solicitors accept
+//     ip6 saddr @draining icmpv6 type nd-neighbor-solicit meta protocol @lease \
+//         ip6 saddr set oifname map @solicitors accept
 
 import Base
 import CLinux

@@ -31,10 +31,10 @@
 // the main local table, so for a VIP inside a VRF the gate blocks only ARP and neighbour discovery.
 //
 // In ARP and neighbour discovery, the gate drops what leaves and not what arrives, so a closed host still hears the
-// master's announcements and can reach the VIP itself. An ARP reply names the VIP as its sender (RFC 826). The kernel
-// sends a neighbour advertisement from the advertised address, so it is dropped with all ICMPv6 from that source. (nft
-// 1.0 can list a rule on the target field, but cannot load it again.) A closed host's other traffic from the VIP may
-// leave: it cannot be a reply, since nothing arrives.
+// master's announcements and can reach the VIP on the master. An ARP reply names the VIP as its sender (RFC 826). The
+// kernel sends a neighbour advertisement from the advertised address, so it is dropped with all ICMPv6 from that
+// source. (nft 1.0 can list a rule on the target field, but cannot load it again.) A closed host's other traffic from
+// the VIP may leave: it cannot be a reply, since nothing arrives.
 //
 // With direct return, a real server also has the VIP, on `lo`. The set `direct` lets the balancer's packets through to
 // it, on backups too, while ARP and neighbour discovery stay blocked. This exception does not cover a VIP on the
@@ -51,8 +51,8 @@
 //         iifgroup 7112 icmpv6 type nd-router-advert drop
 //         arp operation reply arp saddr ip @virtual oifgroup != 7112 drop
 //
-// RenewalPacket.swift has the rules by which a packet renews the lease, GateDrain.swift those for addresses that drain, and
-// GuardedPorts.swift those for health ports.
+// RenewalPacket.swift has the rules by which a packet renews the lease, GateDrain.swift those for addresses that drain,
+// and GuardedPorts.swift those for health ports.
 //
 // Traffic over the loopback interface passes, since no other host sees it. Packet sockets bypass these hooks, so the
 // agent must withhold its own announcements.
@@ -167,7 +167,8 @@ enum LeaseGateSet: String {
 
   /// Returns the set's key type and key length in bytes. The type uses nft's numbering, which the kernel only stores.
   func key(in table: LeaseGateTable) -> (type: UInt32, length: UInt32) {
-    // nft(8), `nft describe`: ipv4_addr 7, ipv6_addr 8, ether_type 10, mark 19, ifname 41; a concatenation has six bits for each.
+    // nft(8), `nft describe`: ipv4_addr 7, ipv6_addr 8, ether_type 10, mark 19, ifname 41; a concatenation has six bits
+    // for each.
     switch self {
     case .guarded, .held, .elected, .draining, .direct, .virtual: table == .ip6 ? (8, 16) : (7, 4)
     case .guardedLink, .heldLink, .electedLink: (41 << 6 | 8, 32)

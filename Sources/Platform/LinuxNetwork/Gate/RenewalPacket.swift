@@ -1,5 +1,6 @@
-// The packets that renew a lease without a transaction, and the rules that take them. Each table of the gate sees only its own
-// protocol, so each gets a packet of its own, sent to `lo` by a packet socket. This is IPv4, as nft(8) lists it:
+// The packets that renew a lease without a transaction, and the rules that handle them. Each table of the gate sees
+// only its own protocol, so each gets its own packet, sent to `lo` by a packet socket. This is IPv4, as nft(8) lists
+// it:
 //
 //     counter renewed { packets 4711 bytes 94220 }
 //     set ticket { type mark; size 4; elements = { 0x5e1f07a3 } }

@@ -1,4 +1,5 @@
-// A paused virtual machine's clock stops too, so only the peers' clocks show the pause. Docs/Design/Detection.md#a-paused-virtual-machine
+// A paused virtual machine's clock stops too, so only the peers' clocks show the pause.
+// Docs/Design/Detection.md#a-paused-virtual-machine
 
 import Base
 
