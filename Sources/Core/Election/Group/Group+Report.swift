@@ -52,21 +52,23 @@ extension Group {
     if damping.isActive, let end = dampedFailback(context) {
       record.dampedSeconds = UInt16(clamping: (end - context.now + .milliseconds(999)).components.seconds)
     }
-    // This avoids `node.map`, whose closure would copy the whole group, and there can be thousands of groups.
-    if let node {
-      record.hearsClaim = peers[node].record?.isClaiming ?? false
-      if isStandIn(node, context) {
-        record.servesOn = UnbrokenService(hadTraffic: context.peers[node].hadTraffic == true)
-      }
-      record.grants = voting.grants(to: node)
-      record.hearsMaster = peers.hasMaster(besides: node, context)
-      record.findings = probes.findings(of: node, context)
-      record.rechecked = probes.recheck.answer(to: context.ids[node])
-      if isHandoverOnly(node, context), peers[node].record?.state != .master {
-        record.namesLastMaster = handovers.moves.wasLastMaster(node, terms, context)
-      }
-    }
+    if let node { address(&record, to: node, context) }
     return record
+  }
+
+  /// Adds the fields that differ from one receiver to another.
+  private func address(_ record: inout GroupRecord, to node: Int, _ context: Context) {
+    record.hearsClaim = peers[node].record?.isClaiming ?? false
+    if isStandIn(node, context) {
+      record.servesOn = UnbrokenService(hadTraffic: context.peers[node].hadTraffic == true)
+    }
+    record.grants = voting.grants(to: node)
+    record.hearsMaster = peers.hasMaster(besides: node, context)
+    record.findings = probes.findings(of: node, context)
+    record.rechecked = probes.recheck.answer(to: context.ids[node])
+    if isHandoverOnly(node, context), peers[node].record?.state != .master {
+      record.namesLastMaster = handovers.moves.wasLastMaster(node, terms, context)
+    }
   }
 
   /// Returns each node's report by node index, including this node's own. The entry of a silent node is nil.

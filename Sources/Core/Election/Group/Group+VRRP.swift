@@ -133,7 +133,7 @@ extension Group {
   /// takes the group, it comes back, and `keptThough` prevents a second attempt. Docs/Design/Election.md#vrrp
   private mutating func decidePlannedResigning(_ ineligibility: Ineligibility?, _ pass: inout Pass) -> RuleResult {
     guard case .master(let mastership) = state, case .holding(let holding) = mastership.phase else { return .settled }
-    if ineligibility == .maintenance, mastership.keptThough != .maintenance, !wouldLoseAddresses(pass.context) {
+    if ineligibility == .maintenance, mastership.keptThough != .maintenance, !isNextRouterWorse(pass.context) {
       return resign(for: .maintenance, &pass)
     }
     let gap: Ineligibility? = addresses.availability.reasons(settings).first
@@ -143,7 +143,7 @@ extension Group {
       // All VIPs are still served, so resigning is worth its outage only if a node without a fault is sure to win.
       if hasFaultlessSuccessor(pass.context) { return resign(for: .coverage, &pass) }
       state.updateMastership { $0.keptThough = $0.keptThough ?? gap }
-    } else if gap != nil, mastership.keptThough == nil, !wouldLoseAddresses(pass.context) {
+    } else if gap != nil, mastership.keptThough == nil, !isNextRouterWorse(pass.context) {
       return resign(for: .coverage, &pass)
     }
     let successor: Int? = successorForStaleProbe(pass.context)
@@ -164,11 +164,11 @@ extension Group {
     guard let successor = peers.bestSuccessor(context), let rank = peers.eligibleRank(of: successor, context) else {
       return false
     }
-    return rank.lacking == 0 && rank.priority > Self.lackingPriority && !wouldLoseAddresses(context)
+    return rank.lacking == 0 && rank.priority > Self.lackingPriority && !isNextRouterWorse(context)
   }
 
   /// Whether the node that VRRP would elect next lacks some VIPs in its configuration, or has a `Handicap`.
-  private func wouldLoseAddresses(_ context: Context) -> Bool {
+  private func isNextRouterWorse(_ context: Context) -> Bool {
     peers.bestSuccessor(context).map { !isLossless($0, context) } ?? false
   }
 

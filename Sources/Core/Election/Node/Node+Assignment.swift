@@ -41,13 +41,13 @@ extension Node {
   mutating func hearAssignment(_ heartbeat: Heartbeat, from session: PeerSession, at now: Instant) {
     let id = session.id
     guard reconciliation.peers[id] != nil || heartbeat.groups.contains(where: { !$0.addresses.isEmpty }) else { return }
-    if reconciliation.reports.isEmpty { _ = reconciliation.tell(reports(leaving: [])) }
+    if reconciliation.reports.isEmpty { _ = reconciliation.replaceReports(reports(leaving: [])) }
     let isSame = heartbeat.fingerprint == settingsIndex.fingerprint
     var isNews = false
     for record in heartbeat.groups {
       let isNew = reconciliation.peers[id, default: PeerAssignment()].take(record, isSame: isSame, at: now)
       // Most configuration mismatches do not concern addresses, and need no review of the assignment.
-      if isNew, reconciliation.hasDisagreement || !reconciliation.isAsHere(record) { isNews = true }
+      if isNew, reconciliation.hasDisagreement || !reconciliation.hasOwnAddresses(record) { isNews = true }
     }
     if forgetFormerGroups(of: session, by: heartbeat, isNews: isNews, at: now) { isNews = true }
     if reconciliation.peers[id]?.entries.isEmpty == true { reconciliation.peers[id] = nil }
@@ -171,7 +171,8 @@ extension Node {
     let differs = sessions.contains { $0.report.map { $0.fingerprint != settingsIndex.fingerprint } ?? false }
     let wasDeferred = reconciliation.isDeferred
     let isNeeded = differs || result.leaving.contains { !$0.isEmpty }
-    if reconciliation.tell(isNeeded ? reports(leaving: result.leaving) : [:]), wasDeferred || reconciliation.isDeferred
+    if reconciliation.replaceReports(isNeeded ? reports(leaving: result.leaving) : [:]),
+      wasDeferred || reconciliation.isDeferred
     {
       repeatSoon(at: turn.now)
     }

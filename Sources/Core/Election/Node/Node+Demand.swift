@@ -22,7 +22,7 @@ extension Node {
 
   /// Whether the due heartbeat to a rarely contacted peer, such as a witness, can be skipped because the next is early
   /// enough.
-  func isLeftAlone(_ session: PeerSession, at now: Instant) -> Bool {
+  func maySkipHeartbeat(_ session: PeerSession, at now: Instant) -> Bool {
     guard session.isOnDemand, session.isTwoWay, !session.isChallenged(at: now), schedule.repeats == 0,
       let spokenAt = session.spokenAt, now + pace <= spokenAt + Timing.demandInterval
     else { return false }

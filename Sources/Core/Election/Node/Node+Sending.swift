@@ -29,7 +29,7 @@ extension Node {
     schedule.isMute = false
     if !turn.changed.isEmpty { schedule.repeats = max(schedule.repeats, Self.repeatsOfChange) }
     let pace: Duration = pace
-    let spoken = sessions.indices.filter { !isLeftAlone(sessions[$0], at: turn.now) }
+    let spoken = sessions.indices.filter { !maySkipHeartbeat(sessions[$0], at: turn.now) }
     var interval = pace
     if schedule.repeats > 0 { interval = min(interval, Self.repeatDelay) }
     if let end = schedule.fastUntil, turn.now < end, counters.contains(.isListening) {

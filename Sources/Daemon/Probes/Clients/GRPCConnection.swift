@@ -26,7 +26,7 @@ package final class GRPCConnection: ProbeConnection {
 
   private let probe: GRPCProbe
   private let deadline: TimeAmount
-  private let gate = SocketGate(limit: maximumAnswer)
+  private let limiter = SocketLimiter(limit: maximumAnswer)
   private let client: GRPCClient
   private weak var owner: (any ProbeConnectionOwner)?
   package var onStep: ((String) -> Void)?
@@ -40,7 +40,7 @@ package final class GRPCConnection: ProbeConnection {
   /// - Parameter deadline: The timeout that is sent to the server as `grpc-timeout`.
   package init(_ probe: GRPCProbe, deadline: TimeAmount, owner: any ProbeConnectionOwner) {
     (self.probe, self.deadline, self.owner) = (probe, deadline, owner)
-    client = GRPCClient(to: probe.target, probe.tls, gate: gate, bufferedControlFrames: 100)
+    client = GRPCClient(to: probe.target, probe.tls, limiter: limiter, bufferedControlFrames: 100)
   }
 
   package var faultSoFar: ProbeOutcome? {
@@ -77,7 +77,7 @@ package final class GRPCConnection: ProbeConnection {
   }
 
   package func ask() {
-    gate.reset()
+    limiter.reset()
     var head: HPACKHeaders = GRPCCall.head(GRPCHealth.path, at: probe.authority, overTLS: probe.tls != nil)
     head.add(name: "grpc-timeout", value: "\(min(max(deadline.nanoseconds / 1_000_000, 1), 99_999_999))m")
     let request: [UInt8] = GRPCHealth.request(service: probe.service)
@@ -126,7 +126,7 @@ package final class GRPCConnection: ProbeConnection {
       } else if error is any NIOHTTP2Error {
         refuse(faultSoFar ?? .malformed("not HTTP/2"))
       } else {
-        gate.closeSocket()
+        limiter.closeSocket()
       }
     case .agreeing:
       end(with: error is AnswerTooLong ? .tls("the handshake is too long") : client.outcome(of: error, at: stage))

@@ -44,7 +44,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   private let head: HTTPRequestHead
   /// The limit on the bytes received for one response, including headers, chunk framing and certificates.
   private let maximumAnswer: Int
-  private let gate: SocketGate
+  private let limiter: SocketLimiter
   private let lineEnds = LineEndRepair()
   private var tls: TLSLayer?
   private weak var owner: (any ProbeConnectionOwner)?
@@ -60,7 +60,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     self.probe = probe
     self.owner = owner
     maximumAnswer = probe.maximumBody + probe.maximumBody / 4 + 4 * Self.maximumHeaders
-    gate = SocketGate(limit: maximumAnswer)
+    limiter = SocketLimiter(limit: maximumAnswer)
     var headers = HTTPHeaders([
       ("host", probe.host), ("user-agent", "baton"), ("accept", "*/*"), ("accept-encoding", "identity"),
     ])
@@ -103,7 +103,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
   package func ask() {
     guard let channel else { return }
     (state, evidence) = (.waiting, nil)
-    gate.reset()
+    limiter.reset()
     lineEnds.reset()
     channel.pipeline.syncOperations.write(NIOAny(HTTPClientRequestPart.head(head)), promise: nil)
     Connecting.send(NIOAny(HTTPClientRequestPart.end(nil)), on: channel) { [self] result in
@@ -119,7 +119,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     let isIdle = if case .idle = state { true } else { false }
     state = .over
     // A graceful close during a request would wait for the server.
-    if isIdle { channel?.close(promise: nil) } else { gate.closeSocket() }
+    if isIdle { channel?.close(promise: nil) } else { limiter.closeSocket() }
   }
 
   /// Adds this handler, and those for TLS and HTTP parsing, to the pipeline of a channel that is not connected yet.
@@ -128,7 +128,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     limits.maxHeaderFieldSize = Self.maximumHeaders
     limits.maxHeaderListSize = Self.maximumHeaders
     limits.maxHeaderFieldCount = Self.maximumHeaderFields
-    try pipeline.addHandler(gate)
+    try pipeline.addHandler(limiter)
     if let tls { try pipeline.addHandler(tls.handler) }
     try pipeline.addHandlers(
       lineEnds,
@@ -146,7 +146,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
 
   package func handlerAdded(context: ChannelHandlerContext) {
     channel = context.channel
-    if case .over = state { gate.closeSocket() }
+    if case .over = state { limiter.closeSocket() }
   }
 
   package func handlerRemoved(context: ChannelHandlerContext) {
@@ -239,7 +239,7 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     default:
       lastError = lastError ?? error
       // A TLS handshake error is reported at once, while the TLS handler can still explain its cause.
-      if case .agreeing = state { end(with: outcome(of: error)) } else { gate.closeSocket() }
+      if case .agreeing = state { end(with: outcome(of: error)) } else { limiter.closeSocket() }
     }
   }
 

@@ -58,7 +58,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   }
 
   private let conversation: Conversation
-  private let gate = SocketGate(limit: maximumAnswer)
+  private let limiter = SocketLimiter(limit: maximumAnswer)
   private weak var owner: (any ProbeConnectionOwner)?
   var onStep: ((String) -> Void)?
   private var dialogue: (any Dialogue)?
@@ -106,7 +106,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
       return end(with: error.outcome)
     }
     Connecting.open(to: conversation.target, on: loop, timeout: timeout) { [self] pipeline in
-      try pipeline.addHandlers(gate, self)
+      try pipeline.addHandlers(limiter, self)
     } failed: { [self] error in
       end(with: outcome(of: error))
     }
@@ -114,7 +114,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
 
   func ask() {
     guard channel != nil else { return }
-    gate.reset()
+    limiter.reset()
     guard let question = dialogue?.question() else { return answered(with: nil, isStanding: true) }
     state = .waiting
     send(question)
@@ -134,11 +134,11 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   func close() {
     guard case .idle = state else {
       state = .over
-      return gate.closeSocket()
+      return limiter.closeSocket()
     }
     state = .over
     guard let channel else { return }
-    gate.reset()
+    limiter.reset()
     if let closingBytes = dialogue?.closingBytes, !closingBytes.isEmpty {
       channel.pipeline.syncOperations.writeAndFlush(NIOAny(ByteBuffer(bytes: closingBytes)), promise: nil)
     }
@@ -149,7 +149,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
 
   func handlerAdded(context: ChannelHandlerContext) {
     channel = context.channel
-    if case .over = state { gate.closeSocket() }
+    if case .over = state { limiter.closeSocket() }
   }
 
   func handlerRemoved(context: ChannelHandlerContext) {
@@ -190,7 +190,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     state = .agreeing
     send(bytes)
     do {
-      try pipeline.addHandler(tls.handler, position: .after(gate))
+      try pipeline.addHandler(tls.handler, position: .after(limiter))
     } catch {
       end(with: outcome(of: error))
     }
@@ -207,7 +207,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     case .waiting, .reading:
       guard error is AnswerTooLong else {
         lastError = lastError ?? error
-        return gate.closeSocket()
+        return limiter.closeSocket()
       }
       answered(with: faultSoFar ?? .malformed("longer than \(Self.maximumAnswer / 1024) KiB"), isStanding: false)
     case .agreeing:
@@ -216,7 +216,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
       lastError = lastError ?? error
       end(with: error is IOError ? outcome(of: error) : .closed)
     case .over:
-      gate.closeSocket()
+      limiter.closeSocket()
     }
   }
 
@@ -253,7 +253,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   private func end(with outcome: ProbeOutcome) {
     if case .over = state { return }
     state = .over
-    gate.closeSocket()
+    limiter.closeSocket()
     owner?.connection(self, failedWith: outcome)
   }
 }

@@ -35,7 +35,7 @@ final class GRPCClient: ChannelInboundHandler {
 
   private let target: Target
   private let settings: TLSSettings?
-  private let gate: SocketGate?
+  private let limiter: SocketLimiter?
   private var configuration: NIOHTTP2Handler.ConnectionConfiguration = .init()
   private(set) var tls: TLSLayer?
   private var channel: (any Channel)?
@@ -48,8 +48,8 @@ final class GRPCClient: ChannelInboundHandler {
   /// Calls that were started before the connection was ready.
   private var waiting: [GRPCCall] = []
 
-  init(to target: Target, _ settings: TLSSettings?, gate: SocketGate? = nil, bufferedControlFrames: Int? = nil) {
-    (self.target, self.settings, self.gate) = (target, settings, gate)
+  init(to target: Target, _ settings: TLSSettings?, limiter: SocketLimiter? = nil, bufferedControlFrames: Int? = nil) {
+    (self.target, self.settings, self.limiter) = (target, settings, limiter)
     configuration.initialSettings = [
       HTTP2Setting(parameter: .enablePush, value: 0),
       HTTP2Setting(parameter: .maxHeaderListSize, value: Self.maximumHeaders),
@@ -77,7 +77,7 @@ final class GRPCClient: ChannelInboundHandler {
   /// Adds the TLS and HTTP/2 handlers to the pipeline of a channel that is not connected yet.
   func configure(_ pipeline: ChannelPipeline.SynchronousOperations, report: @escaping (Event) -> Void) throws {
     if !isClosed { self.report = report }
-    if let gate { try pipeline.addHandler(gate) }
+    if let limiter { try pipeline.addHandler(limiter) }
     if let tls { try pipeline.addHandler(tls.handler) }
     try pipeline.addHandlers(NIOHTTP2Handler(mode: .client, connectionConfiguration: configuration), self)
     guard let channel, !isClosed else { return }
@@ -101,10 +101,10 @@ final class GRPCClient: ChannelInboundHandler {
     }
   }
 
-  /// - Parameter abruptly: Whether to close the socket without TLS close_notify, which needs a `SocketGate`.
+  /// - Parameter abruptly: Whether to close the socket without TLS close_notify, which needs a `SocketLimiter`.
   func close(abruptly: Bool = false) {
     (isClosed, report, waiting) = (true, nil, [])
-    if abruptly, let gate { gate.closeSocket() } else { channel?.close(promise: nil) }
+    if abruptly, let limiter { limiter.closeSocket() } else { channel?.close(promise: nil) }
   }
 
   /// Translates a TLS or connection error into a probe outcome.

@@ -29,7 +29,7 @@ package struct ConfigReconciliation: Hashable, Codable, Sendable {
   init(file: ClusterSettings) { self.file = file }
 
   /// Replaces the reports. Returns whether they changed.
-  mutating func tell(_ new: [WireID: Report]) -> Bool {
+  mutating func replaceReports(_ new: [WireID: Report]) -> Bool {
     guard new != reports else { return false }
     reports = new
     owners = Dictionary(zip(new.values.map(\.addresses), new.keys), uniquingKeysWith: min)
@@ -45,7 +45,7 @@ package struct ConfigReconciliation: Hashable, Codable, Sendable {
   var hasDisagreement: Bool { isDeferred || !disagreements.isEmpty }
 
   /// Whether a record names the same addresses as this node does.
-  func isAsHere(_ record: GroupRecord) -> Bool {
+  func hasOwnAddresses(_ record: GroupRecord) -> Bool {
     record.addresses.isEmpty || record.leaving.isEmpty && reports[record.id]?.addresses == record.addresses
   }
 

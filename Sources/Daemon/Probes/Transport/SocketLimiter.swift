@@ -12,7 +12,7 @@ struct AnswerTooLong: Error {}
 /// - It can close the socket without a shutdown message from any higher protocol.
 /// - It raises the error of a failed write. NIO tells only the writer, which may ignore it, and then closes, so a reset
 ///   would look like any other close.
-final class SocketGate: ChannelDuplexHandler {
+final class SocketLimiter: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer
   typealias OutboundIn = ByteBuffer

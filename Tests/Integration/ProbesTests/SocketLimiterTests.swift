@@ -24,11 +24,11 @@ private final class Errors: ChannelInboundHandler {
   func errorCaught(context: ChannelHandlerContext, error: any Error) { seen.append(error) }
 }
 
-@Suite struct SocketGateTests {
+@Suite struct SocketLimiterTests {
   @Test func theErrorOfAFailedWriteIsRaisedWhoeverWrote() throws {
     let errors = Errors()
     let channel = EmbeddedChannel()
-    try channel.pipeline.syncOperations.addHandlers(ResetSocket(), SocketGate(limit: 10), errors)
+    try channel.pipeline.syncOperations.addHandlers(ResetSocket(), SocketLimiter(limit: 10), errors)
     channel.writeAndFlush(ByteBuffer(string: "hello"), promise: nil)
     #expect(errors.seen.map { ($0 as? IOError)?.errnoCode } == [ECONNRESET])
     _ = try? channel.finish()
@@ -36,14 +36,14 @@ private final class Errors: ChannelInboundHandler {
 
   @Test func anAnswerIsCutOffAtItsLimitOnceAndTheNextHasItAnew() throws {
     let errors = Errors()
-    let gate = SocketGate(limit: 10)
+    let limiter = SocketLimiter(limit: 10)
     let channel = EmbeddedChannel()
-    try channel.pipeline.syncOperations.addHandlers(gate, errors)
+    try channel.pipeline.syncOperations.addHandlers(limiter, errors)
     for _ in 0..<4 { try channel.writeInbound(ByteBuffer(string: "12345")) }
     #expect(errors.seen.count == 1 && errors.seen.first is AnswerTooLong)
     #expect(try channel.readInbound(as: ByteBuffer.self) != nil && channel.readInbound(as: ByteBuffer.self) != nil)
     #expect(try channel.readInbound(as: ByteBuffer.self) == nil)
-    gate.reset()
+    limiter.reset()
     try channel.writeInbound(ByteBuffer(string: "12345"))
     #expect(try channel.readInbound(as: ByteBuffer.self) != nil)
     _ = try channel.finish()
