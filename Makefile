@@ -183,7 +183,7 @@ soak:
 ## Runs all scenarios and the fixed seeds, in an optimised build.
 test-seeds:
 	etc/dev/install-dependencies
-	Tests/seeds
+	Tests/seeds $(filter --fingerprints,$(OPTIONS))
 
 ## Runs every fault in every situation, with every setting.
 # OPTIONS=--pairs adds the pairs of settings and of faults.
