@@ -67,7 +67,8 @@ final class ForwardingService: Sendable {
     }
   }
 
-  /// Installs or updates a group's forwarding. The result reaches the node as the input `forwardingChanged`.
+  /// Installs or updates the forwarding of a group's old connections to the nodes that drain them. The result reaches
+  /// the node as the input `forwardingChanged`.
   func forward(_ order: ForwardingOrder, operation: UInt64, for driver: NIOLoopBound<NodeDriver>) {
     perform { [self] state in
       var failure: String?

@@ -233,7 +233,8 @@ final class ArbiterClient {
     tellSurvey()
   }
 
-  /// Reports changes in the endpoints' cluster identities to the election and to the status display.
+  /// Tells the election which etcd cluster the configured endpoints belong to, and the status which of them belong to
+  /// another one. Only changes are reported.
   private func tellSurvey() {
     guard let chosen = survey.chosen else { return }
     let news: ArbiterNews = .store(chosen, isUnanimous: survey.isUnanimous)

@@ -131,6 +131,8 @@ extension LeaseGate {
     return addresses
   }
 
+  /// Records which addresses the gate now guards, and which are still to be added to it.
+  ///
   /// - Parameter room: The capacity of the sets if they were kept; nil if they were just created.
   private func note(
     _ addresses: GuardedAddresses,

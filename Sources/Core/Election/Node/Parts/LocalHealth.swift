@@ -39,9 +39,10 @@ package struct LocalHealth: Hashable, Codable, Sendable {
     drill = (isDrilled(at: now) ? drill?.lowerBound ?? now : now)...max(end ?? now, now)
   }
 
-  /// Begins or prolongs the hold-down.
+  /// Begins the hold-down, the time for which an agent that ran late takes nothing over. If the agent is late again
+  /// during it, the hold-down starts over, but only `mostRestarts` times: after that it continues where it was.
   ///
-  /// - Returns: The time at which the stall began if the hold-down was only paused, or nil if it started over.
+  /// - Returns: When the agent last ran, if the hold-down continues; nil if it starts over.
   mutating func holdDown(for span: Duration, at now: Instant) -> Instant? {
     let left: Duration? = lastTurn.flatMap { last in holdDownUntil.map { $0 - last } }
     restarts = left == nil ? 0 : restarts + (isNoted ? 0 : 1)
