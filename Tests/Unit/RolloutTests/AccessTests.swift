@@ -119,7 +119,7 @@ import Testing
   @Test func `a rotation keeps only a key file that was edited`() throws {
     let cluster = try FakeCluster(running: old)
     let edit = FakeCluster.key + Array("# also in the vault\n".utf8)
-    cluster["beta"].put(edit, at: Place.server.keyPath("key"))
+    cluster["beta"].put(edit, at: DaemonLocation.server.keyPath("key"))
     try cluster.rotateKey()
     try cluster.rotateKey()
     #expect(copies(in: cluster).map { Array($0.utf8) } == [edit])

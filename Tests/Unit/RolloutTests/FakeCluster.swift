@@ -37,7 +37,8 @@ final class FakeCluster: Console {
     hosts = Self.addresses.sorted { $0.key < $1.key }.map { FakeHost(name: $0.key, address: $0.value, cluster: self) }
     guard let text else { return }
     for node in try file(Array(text.utf8)).settings.nodes {
-      let place: Place = node.isWitness ? .witness(of: "shop", at: UsualPaths.witness + "/baton.yaml") : .server
+      let place: DaemonLocation =
+        node.isWitness ? .witness(of: "shop", at: UsualPaths.witness + "/baton.yaml") : .server
       self[node.name].put(Array(text.utf8), at: place.path)
       self[node.name].put(Self.key, at: place.keyPath("key"))
       self[node.name].running = self[node.name].load(place)
@@ -121,7 +122,7 @@ final class FakeCluster: Console {
 /// What a daemon has read.
 struct FakeDaemon {
   let node: String
-  let place: Place
+  let place: DaemonLocation
   let file: ClusterFile
   let keys: [SharedKey]
   let loaded: Timestamp
@@ -191,7 +192,7 @@ final class FakeHost: RemoteHost {
     text.map { String(decoding: bytes, as: UTF8.self).contains($0) } ?? false
   }
 
-  func load(_ place: Place) -> FakeDaemon? {
+  func load(_ place: DaemonLocation) -> FakeDaemon? {
     guard let bytes = files[place.path]?.bytes, let file = try? cluster.file(bytes),
       let node = file.tree["node"]?.word ?? file.nodes(called: ownName).first,
       let key = files[place.keyPath(file.keyFile)], !has(refusedByDaemon, bytes + key.bytes)
@@ -203,8 +204,8 @@ final class FakeHost: RemoteHost {
   func hostName() -> String { ownName }
   func read(_ path: String) -> HostFile? { files[path] }
   func missing(_ paths: [String]) -> [String] { paths.filter { files[$0] == nil } }
-  func canReload(_ place: Place) -> Bool { !(isOld && place.isWitness) }
-  func log(at place: Place) -> [String] { ["the log of \(name)"] }
+  func canReload(_ place: DaemonLocation) -> Bool { !(isOld && place.isWitness) }
+  func log(at place: DaemonLocation) -> [String] { ["the log of \(name)"] }
 
   func arm(_ undo: Undo) -> HostAnswer {
     self.undo = undo
@@ -223,32 +224,32 @@ final class FakeHost: RemoteHost {
     return files[path] ?? HostFile(bytes: bytes, changed: cluster.tick())
   }
 
-  func check(_ bytes: [UInt8], at place: Place, withKey: Bool) -> HostAnswer {
+  func check(_ bytes: [UInt8], at place: DaemonLocation, withKey: Bool) -> HostAnswer {
     has(refusedByCheck, bytes) ? HostAnswer(isSuccess: false, lines: ["unknown key"]) : HostAnswer(isSuccess: true)
   }
 
-  func hazards(of bytes: [UInt8], at place: Place, asking addresses: [String]) -> [HazardReport]? {
+  func hazards(of bytes: [UInt8], at place: DaemonLocation, asking addresses: [String]) -> [HazardReport]? {
     let taken = addresses.filter(neighbours.contains).map { HazardReport(hazard: .takenAddress(address: $0), text: $0) }
     let own = hazards.filter { has($0.key, bytes) }.map { HazardReport(hazard: $0.value, text: $0.key) }
     return isOld ? nil : own + taken
   }
 
-  func unappliedFiles(at place: Place) -> [String] {
+  func unappliedFiles(at place: DaemonLocation) -> [String] {
     guard let running, let bytes = files[place.path]?.bytes else { return [] }
     return (try? cluster.file(bytes))?.hasSameSettings(as: running.file) == true ? [] : [place.path]
   }
 
-  func probe(_ name: String, of group: String, at place: Place) -> HostAnswer {
+  func probe(_ name: String, of group: String, at place: DaemonLocation) -> HostAnswer {
     HostAnswer(isSuccess: !has(failingProbes, running?.file.bytes ?? []))
   }
 
-  func take(_ group: String, at place: Place) -> HostAnswer {
+  func take(_ group: String, at place: DaemonLocation) -> HostAnswer {
     cluster.orders.append("\(name) takes \(group)")
     if !refusesGroups { cluster.chosen = name }
     return HostAnswer(isSuccess: !refusesGroups)
   }
 
-  func order(_ order: ServiceOrder, at place: Place) throws(RolloutError) -> HostAnswer {
+  func order(_ order: ServiceOrder, at place: DaemonLocation) throws(RolloutError) -> HostAnswer {
     try cluster.willChange()
     cluster.orders.append("\(name) \(order)")
     let priorities: [[Int?]]? = running?.file.settings.groups.map(\.priorities)
@@ -271,7 +272,7 @@ final class FakeHost: RemoteHost {
     return HostAnswer(isSuccess: order == .stop || running != nil)
   }
 
-  func daemon(at place: Place) -> DaemonState? {
+  func daemon(at place: DaemonLocation) -> DaemonState? {
     guard let own = running, own.place.isWitness == place.isWitness else { return nil }
     let heard: [FakeDaemon] = cluster.daemons.filter(own.hears)
     var state = DaemonState(

@@ -23,24 +23,25 @@ package protocol RemoteHost: AnyObject {
   /// Those of these files that do not exist.
   func missing(_ paths: [String]) throws(RolloutError) -> [String]
   /// What the host's own `baton check` says to a file, if it were in its place.
-  func check(_ bytes: [UInt8], at place: Place, withKey: Bool) throws(RolloutError) -> HostAnswer
+  func check(_ bytes: [UInt8], at place: DaemonLocation, withKey: Bool) throws(RolloutError) -> HostAnswer
   /// The harm that a file would do there; nil if the host's `baton` is too old to tell, or finds the file invalid.
   ///
   /// - Parameter addresses: The VIPs for which no other host may answer.
-  func hazards(of bytes: [UInt8], at place: Place, asking addresses: [String]) throws(RolloutError) -> [HazardReport]?
+  func hazards(of bytes: [UInt8], at place: DaemonLocation, asking addresses: [String]) throws(RolloutError)
+    -> [HazardReport]?
 
   /// Nil if none runs there.
-  func daemon(at place: Place) throws(RolloutError) -> DaemonState?
+  func daemon(at place: DaemonLocation) throws(RolloutError) -> DaemonState?
   /// Has the daemon compare its files with what it runs, and returns the paths of those that differ. Needs 0.2.0.
-  func unappliedFiles(at place: Place) throws(RolloutError) -> [String]
+  func unappliedFiles(at place: DaemonLocation) throws(RolloutError) -> [String]
   /// Has the daemon try a probe once.
-  func probe(_ name: String, of group: String, at place: Place) throws(RolloutError) -> HostAnswer
+  func probe(_ name: String, of group: String, at place: DaemonLocation) throws(RolloutError) -> HostAnswer
   /// Has a group handed over to this host's node.
-  func take(_ group: String, at place: Place) throws(RolloutError) -> HostAnswer
-  func canReload(_ place: Place) throws(RolloutError) -> Bool
-  func order(_ order: ServiceOrder, at place: Place) throws(RolloutError) -> HostAnswer
+  func take(_ group: String, at place: DaemonLocation) throws(RolloutError) -> HostAnswer
+  func canReload(_ place: DaemonLocation) throws(RolloutError) -> Bool
+  func order(_ order: ServiceOrder, at place: DaemonLocation) throws(RolloutError) -> HostAnswer
   /// What the daemon has logged since the last order.
-  func log(at place: Place) throws(RolloutError) -> [String]
+  func log(at place: DaemonLocation) throws(RolloutError) -> [String]
 }
 
 /// The widest access that a written file may grant.

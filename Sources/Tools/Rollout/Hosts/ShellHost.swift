@@ -121,7 +121,7 @@ final class ShellHost: RemoteHost {
     try self.paths([#"for file; do [ -e "$file" ] || printf '%s\0' "$file"; done"#], paths)
   }
 
-  func check(_ bytes: [UInt8], at place: Place, withKey: Bool) throws(RolloutError) -> HostAnswer {
+  func check(_ bytes: [UInt8], at place: DaemonLocation, withKey: Bool) throws(RolloutError) -> HostAnswer {
     // Beside the real file it finds a relative `key-file`.
     let trial: String = (withKey ? place.directory : "/run") + "/.baton-apply.check"
     return try answer(
@@ -134,7 +134,9 @@ final class ShellHost: RemoteHost {
     )
   }
 
-  func hazards(of bytes: [UInt8], at place: Place, asking addresses: [String]) throws(RolloutError) -> [HazardReport]? {
+  func hazards(of bytes: [UInt8], at place: DaemonLocation, asking addresses: [String]) throws(RolloutError)
+    -> [HazardReport]?
+  {
     let trial: String = "/run/.baton-apply.check"
     let (status, output) = try run(
       [
@@ -154,7 +156,7 @@ final class ShellHost: RemoteHost {
 
   // MARK: The daemon
 
-  func daemon(at place: Place) throws(RolloutError) -> DaemonState? {
+  func daemon(at place: DaemonLocation) throws(RolloutError) -> DaemonState? {
     // In this order, the status is never older than the last reload that is known.
     let (status, output) = try run(
       [
@@ -175,7 +177,7 @@ final class ShellHost: RemoteHost {
     return DaemonState(report, events: records)
   }
 
-  func unappliedFiles(at place: Place) throws(RolloutError) -> [String] {
+  func unappliedFiles(at place: DaemonLocation) throws(RolloutError) -> [String] {
     let output: [UInt8] = try run(
       [#"baton reload --check --json --runtime-directory "$1" 2>/dev/null"#],
       [place.runtimeDirectory]
@@ -184,19 +186,19 @@ final class ShellHost: RemoteHost {
     return (try? JSONDecoder().decode(ReloadReport.self, from: Data(output)))?.refusals.map(\.path) ?? []
   }
 
-  func probe(_ name: String, of group: String, at place: Place) throws(RolloutError) -> HostAnswer {
+  func probe(_ name: String, of group: String, at place: DaemonLocation) throws(RolloutError) -> HostAnswer {
     try answer([#"baton probe --runtime-directory "$1" -- "$2""#], [place.runtimeDirectory, "\(group)/\(name)"])
   }
 
-  func take(_ group: String, at place: Place) throws(RolloutError) -> HostAnswer {
+  func take(_ group: String, at place: DaemonLocation) throws(RolloutError) -> HostAnswer {
     try answer([#"baton handover --runtime-directory "$1" --to "$2" -- "$3""#], [place.runtimeDirectory, node, group])
   }
 
-  func canReload(_ place: Place) throws(RolloutError) -> Bool {
+  func canReload(_ place: DaemonLocation) throws(RolloutError) -> Bool {
     try answer([#"systemctl show --property=CanReload "$1""#], [place.unit]).lines.contains("CanReload=yes")
   }
 
-  func order(_ order: ServiceOrder, at place: Place) throws(RolloutError) -> HostAnswer {
+  func order(_ order: ServiceOrder, at place: DaemonLocation) throws(RolloutError) -> HostAnswer {
     let enable: String = #"systemctl --quiet enable "$1""#
     let disable: String = #"systemctl --quiet disable --now "$1""#
     let script: [String] =
@@ -221,7 +223,7 @@ final class ShellHost: RemoteHost {
     return try answer(["set -e", #"touch "$lock""#] + script, [place.unit, place.path, place.runtimeDirectory])
   }
 
-  func log(at place: Place) throws(RolloutError) -> [String] {
+  func log(at place: DaemonLocation) throws(RolloutError) -> [String] {
     let since: String = #"--since "@$(find "$lock" -printf %T@)""#
     return try answer([#"journalctl --quiet --no-pager --output cat --lines 8 --unit "$1" \#(since)"#], [place.unit])
       .lines

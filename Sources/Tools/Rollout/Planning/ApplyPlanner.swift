@@ -30,7 +30,7 @@ struct ApplyPlanner {
     localKey: StoredKeys? = nil,
     leaving leftStopped: Set<String> = []
   ) throws(RolloutError) -> [Round] {
-    let route = Route(cluster: cluster, target: target)
+    let staging = StagePlanner(cluster: cluster, target: target)
     try SafetyRules(cluster: cluster, target: target).check()
     var planner = ApplyPlanner(
       cluster: cluster,
@@ -41,12 +41,12 @@ struct ApplyPlanner {
       inForce: cluster.inForce
     )
     var rounds: [Round] = []
-    for stage in try route.stages() { rounds.append(try planner.round(stage)) }
+    for stage in try staging.stages() { rounds.append(try planner.round(stage)) }
     if rounds.count == 1 { rounds[0].title = nil }
     return rounds
   }
 
-  private mutating func round(_ stage: Route.Stage) throws(RolloutError) -> Round {
+  private mutating func round(_ stage: StagePlanner.Stage) throws(RolloutError) -> Round {
     let file: ClusterFile = stage.file
     var steps: [Step] = []
     let order: [HostState] = cluster.running + stopped

@@ -6,8 +6,8 @@ import Control
 import System
 
 /// Where a host keeps its part in a cluster.
-package struct Place: Hashable, Sendable {
-  static let server = Place(
+package struct DaemonLocation: Hashable, Sendable {
+  static let server = DaemonLocation(
     path: UsualPaths.configuration,
     runtimeDirectory: ControlSocket.defaultRuntimeDirectory
   )
@@ -16,8 +16,8 @@ package struct Place: Hashable, Sendable {
   let path: String
   let runtimeDirectory: String
 
-  static func witness(of cluster: String, at path: String) -> Place {
-    Place(path: path, runtimeDirectory: "\(ControlSocket.witnessDirectory)/\(cluster)")
+  static func witness(of cluster: String, at path: String) -> DaemonLocation {
+    DaemonLocation(path: path, runtimeDirectory: "\(ControlSocket.witnessDirectory)/\(cluster)")
   }
 
   var isWitness: Bool { path != UsualPaths.configuration }
@@ -79,7 +79,7 @@ struct StoredKeys: Sendable {
 struct HostState: Sendable {
   let node: String
   let hostName: String
-  let place: Place
+  let place: DaemonLocation
   /// Whether its unit can be reloaded. That of an older witness cannot.
   var canReload: Bool = true
   /// Nil unless the node runs.

@@ -4,7 +4,7 @@ import Settings
 
 /// A step that its host undoes unless the run confirms it.
 package struct Undo: Sendable {
-  let place: Place
+  let place: DaemonLocation
   /// The order that reverses the step.
   let order: ServiceOrder
   /// The step's file. The host undoes nothing once it has another.

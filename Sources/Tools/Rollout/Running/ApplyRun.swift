@@ -89,7 +89,7 @@ package struct ApplyRun {
       try runner.settle(last) { RoundVerification(round: last, before: runner.before).shortfall($0, serving: target) }
     } catch {
       guard error.kind == .failed else { throw error.with(hint: Self.runAgain) }
-      guard let old = Route(cluster: runner.before, target: target).origin else {
+      guard let old = StagePlanner(cluster: runner.before, target: target).origin else {
         throw error.with(hint: error.hint ?? "remove the cause, and run the same command again")
       }
       throw rollBack(to: old, from: runner.before, after: error)

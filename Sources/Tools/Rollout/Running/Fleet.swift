@@ -135,7 +135,7 @@ private struct HostSurvey {
     let isOwn = { (daemon: DaemonState?) -> Bool in daemon?.cluster == cluster && daemon?.node == node }
     let hasWitnessFile: Bool = try host.missing([witness.path]).isEmpty
     let isWitness: Bool = isOwn(voter) || !isOwn(server) && target.node(node)?.isWitness ?? hasWitnessFile
-    let (place, daemon): (Place, DaemonState?) = isWitness ? (witness, voter) : (.server, server)
+    let (place, daemon): (DaemonLocation, DaemonState?) = isWitness ? (witness, voter) : (.server, server)
     var state = HostState(node: node, hostName: try host.hostName(), place: place)
     if target.names.contains(node) { try checkIdentity(state.hostName, daemon) }
     // Under another node's name the host is none of this node's business.
@@ -171,7 +171,7 @@ private struct HostSurvey {
   }
 
   /// Where the witness has this cluster, or would have it, and the key files of its other clusters.
-  private func witnessPlace() throws(RolloutError) -> (Place, Set<String>) {
+  private func witnessPlace() throws(RolloutError) -> (DaemonLocation, Set<String>) {
     let paths: [String] = try host.witnessFiles()
     var own: String?
     var foreignKeyPaths: Set<String> = []
@@ -180,13 +180,13 @@ private struct HostSurvey {
       if tree["cluster"]?.word == cluster {
         own = own ?? path
       } else if let keyFile = tree["key-file"]?.word {
-        let beside: String = Place.witness(of: cluster, at: path).keyPath(keyFile)
+        let beside: String = DaemonLocation.witness(of: cluster, at: path).keyPath(keyFile)
         // A cluster without a key in its subdirectory uses the one above.
-        let above: String = Place.witness(of: cluster, at: UsualPaths.witness + "/").keyPath(keyFile)
+        let above: String = DaemonLocation.witness(of: cluster, at: UsualPaths.witness + "/").keyPath(keyFile)
         foreignKeyPaths.insert(try host.missing([beside]).isEmpty ? beside : above)
       }
     }
     let usual: String = UsualPaths.witness + (paths.isEmpty ? "" : "/\(cluster)") + "/baton.yaml"
-    return (Place.witness(of: cluster, at: own ?? usual), foreignKeyPaths)
+    return (DaemonLocation.witness(of: cluster, at: own ?? usual), foreignKeyPaths)
   }
 }

@@ -136,7 +136,7 @@ struct StepRunner {
   }
 
   func perform(_ step: Step, after earlier: ArraySlice<Step> = []) throws(RolloutError) {
-    let (host, place): (any RemoteHost, Place) = (try fleet.host(step.node), step.host.place)
+    let (host, place): (any RemoteHost, DaemonLocation) = (try fleet.host(step.node), step.host.place)
     if step.action == .stop || step.action == .restart, !options.isForced {
       try wait(hint: "`baton status` says why; --force accepts the outage") { () throws(RolloutError) in
         StopCheck(step: step, isRollback: isRollback).obstacle(in: try daemons(before.hosts.keys))
@@ -212,7 +212,7 @@ struct StepRunner {
   private func activate(_ step: Step, _ verification: StepVerification, after earlier: ArraySlice<Step>)
     throws(RolloutError)
   {
-    let (host, place): (any RemoteHost, Place) = (try fleet.host(step.node), step.host.place)
+    let (host, place): (any RemoteHost, DaemonLocation) = (try fleet.host(step.node), step.host.place)
     try give(step.action == .reload ? .reload : step.action == .start ? .start : .restart, step)
     if step.action == .reload {
       try wait(atMost: min(Self.loadTimeout, options.timeout)) { () throws(RolloutError) in

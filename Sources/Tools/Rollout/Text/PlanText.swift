@@ -80,7 +80,7 @@ struct PlanText {
   // MARK: Moves
 
   private func moves(to target: ClusterFile) -> [String] {
-    let origin: ClusterSettings? = Route(cluster: cluster, target: target).origin?.settings
+    let origin: ClusterSettings? = StagePlanner(cluster: cluster, target: target).origin?.settings
     guard let old = origin ?? (cluster.running.isEmpty ? nil : target.settings) else {
       return target.settings.groups.map { group in
         "\(group.name) comes up with \(group.virtualAddresses.isEmpty ? "no local address" : addresses(group.virtualAddresses))"

@@ -6,7 +6,7 @@ import ConfigFile
 import Settings
 
 /// The way to a configuration. From any point on it, it is the rest of the same way.
-struct Route {
+struct StagePlanner {
   /// A file that all hosts get before any gets the next.
   struct Stage {
     let file: ClusterFile
