@@ -41,24 +41,9 @@ struct Handover: ParsableCommand {
   @Flag(help: "Print JSON.")
   var json = false
 
-  /// For `baton drill`, whose own handing back must not suspend failback.
-  @Flag(help: ArgumentHelp("On the master: end a manual handover, and move nothing.", visibility: .private))
-  var resumeFailback: Bool = false
-
   @OptionGroup var daemon: DaemonOptions
 
-  func validate() throws {
-    guard !resumeFailback || node == nil && !wait && !force && !json else {
-      throw ValidationError("--resume-failback takes only the group")
-    }
-  }
-
   func run() throws {
-    if resumeFailback {
-      _ = try daemon.ask { (client) throws(ControlError) in try client.ask(.resumeFailback(group: group)).eventRecords()
-      }
-      return
-    }
     SessionWarning.give(before: .handover(group: group, to: node), daemon)
     let report: HandoverReport = try daemon.ask { (client) throws(ControlError) in
       let report = try client.handover(group: group, to: node, force: force)

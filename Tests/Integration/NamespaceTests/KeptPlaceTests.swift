@@ -95,8 +95,9 @@ struct KeptPlaceTests {
       try killAgent(of: beta, in: pair)
       try expectToStay()
 
-      #expect(try pair.baton(beta, "handover", "--resume-failback", "wbe").status == 1)
-      #expect(try pair.baton(beta, "handover", "--resume-failback", "web").status == 0)
+      let client = pair.client(of: beta)
+      #expect(throws: ControlError.self) { try client.ask(.resumeFailback(group: "wbe")).eventRecords() }
+      #expect(try client.ask(.resumeFailback(group: "web")).eventRecords().isEmpty)
       try pair.waitUntilSettled(master: alpha)
       #expect(pair.group(on: alpha)?.manualHandover == nil)
     }

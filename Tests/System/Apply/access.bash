@@ -13,6 +13,7 @@ try_access() {
   try "access: a reload cuts the login off" undoes_for_login
   # These move the VIP, or take it down again.
   may_lose=4 try "access: a restart cuts the run off" undoes_restart
+  may_lose=8 try "access: an undo repeats a manual handover" undoes_with_handover
   may_lose=4 try "access: no undo takes the VIP down" keeps_last_master
   given=bare may_lose=1000000 try "access: a first start cuts the run off" undoes_start
   may_lose=4 try "access: logged in through the VIP" warns_of_session
@@ -149,6 +150,19 @@ undoes_restart() {
   is_cut_and_undone
   cmp "$LAB/gamma/root/srv/next.yaml" "$(file_of alpha baton.yaml)"
   cmp "$LAB/wanted" "$(file_of alpha .baton.yaml.loaded)"
+}
+
+# alpha is master by a manual handover, which the new priorities end. With its old priority it is preempted, and asks for the group.
+undoes_with_handover() {
+  local since=$EPOCHSECONDS
+  describe | sed 's/alpha: 200, beta: 100/alpha: 50, beta: 150/' >"$LAB/gamma/root/srv/next.yaml"
+  at_desk baton apply /srv/next.yaml
+  within 20 lab_on beta baton is-master web
+  lab_on alpha baton handover web --to alpha
+  cutting >"$LAB/gamma/root/srv/next.yaml"
+  is_cut_and_undone
+  has_decided "web moved from beta to alpha" "$since"
+  lab_on alpha baton is-master web
 }
 
 # The standby is gone by the time that alpha would restart again.

@@ -1,6 +1,5 @@
 // A run leaves a manual handover as it has found it.
 
-import Glibc
 import Testing
 
 @testable import Rollout
@@ -50,25 +49,5 @@ import Testing
     #expect(cluster.orders.count(where: { $0 == "beta takes web" }) == 1)
     #expect(cluster.said.contains { $0.hasSuffix("run `baton handover web --to beta`") })
     try cluster.expectInForce(restarting)
-  }
-
-  /// Runs the script against a `baton` that refuses every handover.
-  @Test(arguments: [("", 1), ("owner=beta", 0), ("owner=null", 0), ("eligible=false", 0)] as [(String, Int32)])
-  func `a host that undoes a step asks once`(change: String, attempts: Int32) throws {
-    let script = #"""
-      set -e
-      owner=alpha eligible=true count=0 \#(change)
-      sleep() { :; }
-      baton() {
-        [ $1 = status ] || { count=$((count + 1)); return 1; }
-        printf '  "master" : %s,\n      "eligible" : %s,\n      "node" : "beta",\n' $owner $eligible
-      }
-      \#(UndoScript.handBack(["web"], to: "beta"))
-      exit $((100 + count))
-      """#
-    let shell = try #require(popen("bash >/dev/null", "w"))
-    fputs(script, shell)
-    let status: Int32 = pclose(shell) >> 8
-    #expect(status == 100 + attempts)
   }
 }

@@ -60,39 +60,17 @@ struct TrialScript {
     return ([#"exec 9>>"$LOCK""#, "flock -n 9", Self.signal] + lines).joined(separator: "; ")
   }
 
-  /// Takes each group back once this node is fit for it. A group is left alone after it has been back or has moved on,
-  /// since an operator may have moved it. A `before-` hook may fence a host, so it gets a single attempt.
-  /// Taking a group back is a manual handover, which is ended again unless the master had the group by one.
+  /// Takes each group back once this node is fit for it.
   var handBack: String {
-    let standby: String = if case .handover(let standby) = trial.action { standby } else { "" }
-    let chosen: [String] = trial.returning.filter { node.groups[$0]?.hasManualHandover == true }
-    return #"""
-      home=\#(words([trial.master])) standby=\#(words([standby])) away=(\#(words(trial.returning)))
-      declare -A holder attempts chosen
-      for group in \#(words(chosen)); do chosen[$group]=x; done
-      keys() { grep -E "^ {$1}\"($2)\"" <<<"$status" | tr -d ' "\n'; }
-      settle() {
-        status=$(baton status --json -- "$1" 2>/dev/null) || return
-        master=$(keys 2 master)
-        [[ $master != "master:$home," ]] || { baton is-master -- "$1"; return; }
-        [[ $master != master:null, ]] || return
-        : "${holder[$1]:=${standby:+master:$standby,}}" "${holder[$1]:=$master}"
-        [[ $master == "${holder[$1]}" ]] || { echo "$1 has moved on, and is left there"; return 0; }
-        [[ $(keys 2 state) == state:backup, && $(keys 6 verdict) != *failing* ]] || return
-        [[ $(keys 6 'eligible|node') == *"eligible:true,node:$home,"* ]] || return
-        attempts[$1]+=x
-        baton handover --to "$home" -- "$1" || [[ $(keys 6 name) == *name:before-* || ${attempts[$1]} == xxxxx ]]
-      }
-      for ((round = 0; round < \#(trial.returnTime.components.seconds) && ${#away[@]}; round++)); do
-        [[ $round == 0 && $standby ]] || sleep 1
-        for index in "${!away[@]}"; do
-          group=${away[index]}
-          settle "$group" || continue
-          unset "away[index]"
-          [[ -z ${attempts[$group]} || ${chosen[$group]} ]] || baton handover --resume-failback -- "$group" 2>/dev/null
-        done
-      done
-      """#
+    let standby: String? = if case .handover(let standby) = trial.action { standby } else { nil }
+    let run = HandBackRun(
+      after: .drill,
+      groups: trial.returning,
+      rounds: Int(trial.returnTime.components.seconds),
+      standby: standby,
+      manual: trial.returning.filter { node.groups[$0]?.hasManualHandover == true }
+    )
+    return HiddenCommand.handBack(run, to: trial.master)
   }
 
   /// Waits until the kernel has removed the VIPs. Without `ip`, that takes their whole lifetime.

@@ -19,26 +19,10 @@ enum UndoScript {
   ]
   static let disarm: [String] = [#"rm -f "$lock.undo""#]
 
-  /// Repeats manual handovers, each with a single attempt once the node is eligible. A node that still is master without
-  /// one is about to be preempted, so that is awaited.
-  static func handBack(_ groups: [String], to node: String) -> String {
-    #"""
-    node=\#(ShellSession.quote(node))
-    keys() { grep -E "^ {$1}\"($2)\"" <<<"$status" | tr -d ' "\n'; }
-    for group in \#(groups.map(ShellSession.quote).joined(separator: " ")); do
-      for ((try = 0; try < 30; try++)); do
-        sleep 1
-        status=$(baton status --json -- "$group" 2>/dev/null) || continue
-        case $(keys 2 master) in
-          "master:$node,") [[ -z $(keys 4 failbackTo) ]] || break; continue ;;
-          master:null,) continue ;;
-        esac
-        [[ $(keys 6 'eligible|node') == *"eligible:true,node:$node,"* ]] || continue
-        baton handover --to "$node" -- "$group" || echo "the manual handover of $group has ended"
-        break
-      done
-    done
-    """#
+  /// Repeats the manual handovers by which the node had its groups.
+  private static func handBack(_ groups: [String], to node: String) -> String {
+    groups.map { HiddenCommand.handBack(HandBackRun(after: .apply, groups: [$0], rounds: 30), to: node) }
+      .joined(separator: "\n")
   }
 
   static func text(of undo: Undo) -> String {
@@ -67,8 +51,7 @@ enum UndoScript {
       [ "$(base64 -w 0 "$file")" = "$written" ] || exit 0
       may_stop() {
         baton reload --check >/dev/null 2>&1 || true
-        status=$(baton status --json) || [ $? != 3 ] || return 0
-        [[ $status =~ \"safeToStop\"\ *:\ *true ]]
+      \#(HiddenCommand.safeToStop)
       }
       # The daemon judges a stop by the file on disk, which the check above has it read.
       [ $order = stop ] || put "$old" "$file"
