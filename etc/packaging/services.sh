@@ -43,23 +43,9 @@ is_in_force() {
   return 1
 }
 
-# announce restart|stop UNIT DIRECTORY: names the groups that this takes down, and says if it may wait for a drain. A host may have
-# no JSON parser, so this relies on the layout: one key a line, sorted, and a group's keys indented by six spaces.
-announce() {
-  baton status --json --runtime-directory "$3" 2>/dev/null | awk -F '"' -v action="$1" -v unit="$2" '
-    BEGIN { doing = action == "stop" ? "stopping" : "restarting"; effect = action == "stop" ? "go down when" : "are down while" }
-    $1 != "      " { next }
-    $2 == "drainMilliseconds" { may_drain = $3 !~ /: 0,/ }
-    $2 == "name" { group = $4 }
-    $2 == "state" && $4 == "master" && may_drain { waits = 1 }
-    $2 == "stopObstacle" && $4 != "" {
-      lack = $4 == "no-majority" ? "voter to spare" : "standby"
-      vips = "its VIPs"
-      if ($4 == "missing-addresses") { lack = "standby whose configuration has all its VIPs"; vips = "some" }
-      print "baton: warning: group " group " has no " lack ", so " vips " " effect " " unit " " action "s"
-    }
-    END { if (waits) print "baton: " doing " " unit "; groups with a drain first let open connections finish" }' >&2
-}
+# announce restart|stop UNIT DIRECTORY: names the groups that this takes down, and says if it may wait for a drain. It is silent if the
+# daemon does not answer.
+announce() { baton announce-stop "$1" "$2" --runtime-directory "$3" >&2 2>/dev/null || true; }
 
 restart_node() {
   accepts batond "$configuration" || return 0

@@ -29,7 +29,7 @@ struct Baton: ParsableCommand {
       Reload.self, Events.self, Why.self,
       Report.self, Diagnose.self, Record.self, MarkDrill.self, IsMaster.self, PrintMetrics.self, Check.self,
       Keygen.self,
-      ImportFiles.self, Hazards.self, HandBackCommand.self, SafeToStop.self,
+      ImportFiles.self, Hazards.self, HandBackCommand.self, SafeToStop.self, AnnounceStop.self,
     ]
   )
 }
