@@ -2,7 +2,7 @@
 # What the Debian package and the RPM do to a host. Their builds put this text into each scriptlet, because some run while the package's
 # files are not there.
 
-# invoke restart|stop UNIT...: a restart starts no unit that is disabled. Debian's way also asks the host's policy.
+# invoke restart|stop UNIT...: a restart starts no unit that is disabled. On Debian, policy-rc.d is asked too.
 invoke() {
   if [ -n "${DPKG_MAINTSCRIPT_PACKAGE-}" ]; then
     deb-systemd-invoke "$@"
@@ -21,7 +21,7 @@ should_run() { systemctl --quiet is-active "$1" || grep -qsxF "$1" "$removed"; }
 # The configurations in which this host is a witness, one a line.
 witness_files() { find /etc/baton/witness -maxdepth 2 -name '*.yaml' ! -name '.*' 2>/dev/null || true; }
 
-# accepts UNIT [OPTION] FILE: whether this version does. Better the old version with the addresses than the new one without.
+# accepts UNIT [OPTION] FILE: whether this version accepts the file. If not, the old daemon keeps running and keeps its VIPs.
 accepts() {
   unit=$1
   shift
@@ -32,7 +32,7 @@ accepts() {
   return 1
 }
 
-# is_in_force UNIT DIRECTORY: whether the daemon runs the files on disk. One that does not answer can only gain by a restart.
+# is_in_force UNIT DIRECTORY: whether the daemon runs the files on disk. A daemon that does not answer is restarted anyway.
 is_in_force() {
   status=0
   reason=$(baton reload --check --runtime-directory "$2" 2>&1 >/dev/null) || status=$?
@@ -49,7 +49,7 @@ announce() { baton announce-stop "$1" "$2" --runtime-directory "$3" >&2 2>/dev/n
 
 restart_node() {
   accepts batond "$configuration" || return 0
-  # Drop-ins for the helper no longer reach scripts.
+  # Show the check's warnings about drop-ins for the helper, which do not apply to baton-scripts.service.
   printf '%s\n' "$mistakes" | grep -F baton-scripts.service >&2 || true
   if systemctl --quiet is-active batond.service; then
     is_in_force batond /run/baton || return 0
@@ -75,7 +75,7 @@ create_users() {
   fi
 }
 
-# Who has stopped batond does not want an upgrade to start it. An upgrade leaves it running until the new version is there.
+# Notes if batond is stopped, so that the upgrade does not start it. A running batond is left alone until the new version is installed.
 before_upgrade() {
   [ -d /run/systemd/system ] || return 0
   [ "$(systemctl is-active batond.service)" != inactive ] || touch "$stopped"
@@ -113,8 +113,8 @@ before_removal() {
 }
 
 after_removal() {
-  # A batond that was killed leaves its gate closed, and nobody would reach the addresses on this host any more. One that
-  # runs all the same puts its gate back.
+  # A batond that was killed leaves its gate closed, and nobody would reach the addresses on this host any more. A batond
+  # that still runs restores its gate.
   if command -v nft >/dev/null; then
     nft list tables 2>/dev/null | while read -r _ family name; do
       case "$name" in baton-*) nft delete table "$family" "$name" || true ;; esac

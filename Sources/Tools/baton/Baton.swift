@@ -78,13 +78,13 @@ struct DaemonOptions: ParsableArguments {
   /// Where the daemon is looked for.
   var directory: String { ControlSocket.clientDirectory(option: runtimeDirectory) }
 
-  /// Speaks through the socket that the options name.
+  /// The client for the socket that the options select.
   var client: ControlClient { ControlClient(path: ControlSocket.path(in: directory)) }
 
-  /// False where the options lead to a witness as a whole.
+  /// False if the options select a whole witness, and not one of its clusters.
   var selectsCluster: Bool { client.path == ControlSocket.path(in: directory) }
 
-  /// Asks through the socket that the options name; what goes wrong is said on standard error and in the exit status.
+  /// Sends requests to the selected daemon. An error is printed to standard error and thrown as an exit status.
   func ask<Answer>(_ body: (ControlClient) throws(ControlError) -> Answer) throws -> Answer {
     let clusters: [String] = selectsCluster ? [] : ControlSocket.clusterDirectories(in: ControlSocket.witnessDirectory)
     if clusters.count > 1 {
@@ -96,7 +96,7 @@ struct DaemonOptions: ParsableArguments {
     return try askProcess(body)
   }
 
-  /// The same for what concerns all clusters of a witness.
+  /// Like `ask`, for requests that concern all clusters of a witness.
   func askProcess<Answer>(_ body: (ControlClient) throws(ControlError) -> Answer) throws -> Answer {
     do throws(ControlError) {
       return try body(client)
@@ -106,7 +106,7 @@ struct DaemonOptions: ParsableArguments {
     }
   }
 
-  /// The same for a stream that only the daemon ends, which is a failure; `cleanUp` is called before that is said.
+  /// Like `ask`, for an endless stream. If the daemon ends it, `cleanUp` runs and then an error is printed.
   func follow(
     _ command: Command,
     cleanUp: () -> Void = {},

@@ -66,7 +66,7 @@ final class FakeCluster: Console {
     changes += 1
   }
 
-  /// Two that run without hearing each other could both be master, and so could two majorities without a common voter.
+  /// Two daemons that run without hearing each other could both be master, and so could two majorities without a common voter.
   func checkSafety() {
     for one in daemons {
       if !one.file.settings.hasQuorum { lackedQuorum = true }

@@ -9,10 +9,10 @@ struct TrialScript {
   let node: NodeView
 
   static let unit: String = "baton-drill.service"
-  /// With a hyphen it would be the gate of a cluster named "drill".
+  /// The name has an underscore, because `baton-drill` would be the gate's table in a cluster named "drill".
   static let table: String = "inet baton_drill"
 
-  /// Signals processes only while their ids are still the daemon's.
+  /// A shell function that signals processes only if they still belong to batond.service, since PIDs are reused.
   private static let signal: String =
     #"signal() { for id in "${@:2}"; do grep -q '/batond\.service$' "/proc/$id/cgroup" || return; done; kill -s "$@"; }"#
   private static let resume: String = "systemctl kill --signal=CONT batond.service"
@@ -31,7 +31,7 @@ struct TrialScript {
       case .fault(.unit(let name)): ["systemctl stop --no-block \(words([name]))"]
       case .fault(.kill): ["signal KILL \(agent)"]
       case .fault(.stall): ["signal STOP \(agent)"]
-      // Stopped first, neither process can tell the peers of the other's death, or renew the lease.
+      // Both processes are stopped first, so that neither can report the other's death to the peers or renew the lease.
       case .fault(.loss):
         [
           "rules=\(words([rules]))", #"nft --check -f - <<<"$rules""#, "signal STOP \(both)", #"nft -f - <<<"$rules""#,
@@ -41,7 +41,7 @@ struct TrialScript {
     return (["set -e", Self.signal] + lines).joined(separator: "; ")
   }
 
-  /// Ends the fault, however far the action has come. It can be repeated.
+  /// Ends the fault, even if the action was interrupted. Running it twice does no harm.
   var repair: String {
     let lines: [String] =
       switch trial.action {
@@ -56,7 +56,7 @@ struct TrialScript {
           Self.resume + " 2>/dev/null", Self.start,
         ]
       }
-    // If the drill has ended, its lock passes to the undoing.
+    // If the drill has ended, the undoing takes the host's lock, so that no other run begins meanwhile.
     return ([#"exec 9>>"$LOCK""#, "flock -n 9", Self.signal] + lines).joined(separator: "; ")
   }
 
@@ -73,7 +73,7 @@ struct TrialScript {
     return HiddenCommand.handBack(run, to: trial.master)
   }
 
-  /// Waits until the kernel has removed the VIPs. Without `ip`, that takes their whole lifetime.
+  /// Waits until the kernel has removed the VIPs. If `ip` fails, it waits for their whole lifetime.
   private var awaitExpiry: String {
     let patterns: String = words(trial.addresses.flatMap { ["-e", " \($0)/"] })
     return "for ((try = 0; try < \((node.addressLifetimeSeconds + 2) * 10); try++)); do "

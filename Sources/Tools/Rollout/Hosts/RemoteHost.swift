@@ -1,4 +1,4 @@
-// All that a rollout asks of a host. Each request is carried out whole or not at all, whenever the connection may end.
+// The requests that a rollout makes of a host. Each is carried out whole or not at all, even if the connection ends.
 
 import Base
 import ConfigFile
@@ -20,9 +20,9 @@ package protocol RemoteHost: AnyObject {
   func write(_ bytes: [UInt8], to path: String, access: FileAccess) throws(RolloutError) -> HostFile
   /// The paths of the configurations in the witness's directory.
   func witnessFiles() throws(RolloutError) -> [String]
-  /// Those of these files that do not exist.
+  /// Returns the paths at which no file exists.
   func missing(_ paths: [String]) throws(RolloutError) -> [String]
-  /// What the host's own `baton check` says to a file, if it were in its place.
+  /// Runs the host's own `baton check` on a file as if it were installed at `place`.
   func check(_ bytes: [UInt8], at place: DaemonLocation, withKey: Bool) throws(RolloutError) -> HostAnswer
   /// The harm that a file would do there; nil if the host's `baton` is too old to tell, or finds the file invalid.
   ///
@@ -30,7 +30,7 @@ package protocol RemoteHost: AnyObject {
   func hazards(of bytes: [UInt8], at place: DaemonLocation, asking addresses: [String]) throws(RolloutError)
     -> [HazardReport]?
 
-  /// Nil if none runs there.
+  /// Nil if no daemon runs there.
   func daemon(at place: DaemonLocation) throws(RolloutError) -> DaemonState?
   /// Has the daemon compare its files with what it runs, and returns the paths of those that differ. Needs 0.2.0.
   func unappliedFiles(at place: DaemonLocation) throws(RolloutError) -> [String]
@@ -57,7 +57,7 @@ package struct FileAccess: Sendable {
   package init(mode: UInt16, group: String? = nil) { (self.mode, self.group) = (mode & 0o777 | 0o600, group) }
 }
 
-/// What the service manager is to do. Starting and stopping outlast a reboot.
+/// A request to systemd. `start` also enables the unit, and `stop` disables it.
 package enum ServiceOrder: Sendable {
   case reload, restart, start, stop
 }
@@ -65,18 +65,18 @@ package enum ServiceOrder: Sendable {
 /// How a command on a host has ended.
 package struct HostAnswer: Sendable {
   let isSuccess: Bool
-  /// Harmless to a terminal.
+  /// The output, with control characters escaped.
   var lines: [String] = []
 }
 
 /// What a run needs of the machine that it runs on.
 package protocol Console {
-  /// - Parameter address: The node's first one.
+  /// - Parameter address: The node's first heartbeat address.
   func connect(to node: String, at address: String) throws(RolloutError) -> any RemoteHost
   func say(_ line: String)
   /// Whether the operator agrees.
   func confirm(_ question: String) -> Bool
-  /// The time since some moment in the past.
+  /// The reading of a monotonic clock.
   var now: Duration { get }
   func sleep(_ span: Duration)
 }

@@ -10,7 +10,7 @@ final class ShellHost: RemoteHost {
   private let node: String
   private let session: ShellSession
 
-  /// Statuses that `baton` and the lines below use for "there is none".
+  /// Exit statuses of `baton`. The scripts below also use `absent` for a missing file.
   private static let absent: Int = 3
   private static let invalidFile: Int = 5
   private static let unknownCommand: Int = 64
@@ -81,8 +81,8 @@ final class ShellHost: RemoteHost {
     return HostFile(bytes: Array(output.dropFirst(line.count + 1)), changed: changed)
   }
 
-  /// Gives `$new` the owner and mode of `$file`, within the mode `$3` and the group `$4`. The owner can read a file too, so a
-  /// private one stays only with the daemons' users.
+  /// Gives `$new` the owner and mode of `$file`, within the mode `$3` and the group `$4`. A file that is not world-readable
+  /// keeps its owner only if that is one of the daemons' users, because the owner can read it.
   private static let limitAccess: String = [
     #"mode=$(($3 & 4 ? 0644 : 0600))"#,
     #"if [ -e "$file" ]; then mode=0$(stat -c %a "$file"); chgrp --reference="$file" "$new""#,
@@ -122,7 +122,7 @@ final class ShellHost: RemoteHost {
   }
 
   func check(_ bytes: [UInt8], at place: DaemonLocation, withKey: Bool) throws(RolloutError) -> HostAnswer {
-    // Beside the real file it finds a relative `key-file`.
+    // The copy lies beside the real file, so that a relative `key-file` is found.
     let trial: String = (withKey ? place.directory : "/run") + "/.baton-apply.check"
     return try answer(
       [
@@ -147,7 +147,7 @@ final class ShellHost: RemoteHost {
     )
     if [Self.invalidFile, Self.unknownCommand].contains(status) { return nil }
     guard status == 0 else { throw failure("check the file", output) }
-    // A later release may know more kinds.
+    // Lines that do not decode are skipped, because a later release may know more kinds of hazards.
     return output.split(separator: UInt8(ascii: "\n")).compactMap { (line: ArraySlice<UInt8>) -> HazardReport? in
       guard let report = try? JSONDecoder().decode(HazardReport.self, from: Data(line)) else { return nil }
       return HazardReport(hazard: report.hazard, text: place.path + report.text.dropFirst(trial.count))
@@ -157,7 +157,7 @@ final class ShellHost: RemoteHost {
   // MARK: The daemon
 
   func daemon(at place: DaemonLocation) throws(RolloutError) -> DaemonState? {
-    // In this order, the status is never older than the last reload that is known.
+    // The events are read first, so that the status is never older than the last reload among them.
     let (status, output) = try run(
       [
         #"baton events --json --kind configuration -n 100 --runtime-directory "$1" 2>/dev/null"#, #"printf '\0'"#,
@@ -203,13 +203,13 @@ final class ShellHost: RemoteHost {
     let disable: String = #"systemctl --quiet disable --now "$1""#
     let script: [String] =
       switch (order, place.isWitness) {
-      // The unit of a witness would reload its other clusters too. 0.1.0 has no other way.
+      // `systemctl reload` also reloads a witness's other clusters, so it is used only where `baton` lacks `reload`.
       case (.reload, _):
         [
           #"case $(baton --help) in *$'\n  reload '*) baton reload --runtime-directory "$3" ;; *) systemctl reload "$1" ;; esac"#
         ]
       case (.restart, _): [#"systemctl restart "$1""#]
-      // It may be running already, and waiting for a file that names its host.
+      // The daemon is restarted, because it may already be running and waiting for a file that names its host.
       case (.start, false): [enable, #"systemctl restart "$1""#]
       case (.stop, false): [disable]
       // A witness may vote in other clusters, and leaves one only when it starts.

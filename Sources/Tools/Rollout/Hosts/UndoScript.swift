@@ -1,5 +1,5 @@
-// An `Undo` in bash. A transient unit waits for the run's lock, which ends with the connection, and then runs the script
-// if it is still there.
+// An `Undo` as a bash script. A transient unit waits for the run's lock, which is released when the connection ends. It
+// then runs the script, unless the run has confirmed the step by deleting it.
 
 import FoundationEssentials
 
@@ -7,8 +7,8 @@ enum UndoScript {
   /// Seconds in which an interrupted run can be repeated before its step is undone.
   private static let grace: Int = 10
 
-  /// Stores the script `$1`, and starts one unit for each connection. A unit runs only its own connection's script:
-  /// that of a later run has a grace time of its own.
+  /// Stores the script `$1`, and starts one unit for each connection. A unit runs only its own connection's script,
+  /// because the script of a later run must get its full grace time.
   static let arm: [String] = [
     "set -e",
     #"systemctl --quiet is-active baton-undo-$$ || systemd-run --quiet --collect --unit baton-undo-$$ "#

@@ -1,4 +1,4 @@
-// From what each host has on disk and in force to the steps that are left. Within a round, nodes that leave are stopped
+// Plans the remaining steps from each host's files on disk and in force. Within a round, nodes that leave are stopped
 // first and new ones are started last, because nodes that are missing from each other's files do not hear each other,
 // and could both serve.
 
@@ -20,7 +20,7 @@ struct ApplyPlanner {
   private var changed: Set<String> = []
   private var writtenKeys: Set<[String]> = []
 
-  /// So many are tried on a host, which takes a request each.
+  /// The most probes that are tried on a host, since each takes a request.
   private static let mostProbes: Int = 16
 
   /// - Parameter localKey: The key beside the operator's file, for a cluster that does not run yet.
@@ -64,7 +64,7 @@ struct ApplyPlanner {
     return Round(title: stage.title, steps: steps, members: running.intersection(members.map(\.node)))
   }
 
-  /// In the order in which to start them: the preferred master first, so that nothing has to move.
+  /// The stopped hosts in starting order. The preferred master comes first, so that nothing has to move.
   private var stopped: [HostState] {
     let priorities: [Int?] = target.settings.groups.first?.priorities ?? []
     let rank = { (host: HostState) -> (Int, String) in
@@ -74,7 +74,7 @@ struct ApplyPlanner {
     return cluster.hosts.values.filter { $0.daemon == nil }.sorted { rank($0) < rank($1) }
   }
 
-  /// Whether an interrupted run has taken a node beyond an intermediate file. It does not go back.
+  /// Whether an interrupted run has taken a node beyond an intermediate file. Such a node keeps its file.
   private func isAhead(_ node: String, of file: ClusterFile) -> Bool {
     guard file.isIntermediate, let own = inForce[node] else { return false }
     let distance = { (file: ClusterFile) -> Int in file.names.symmetricDifference(target.names).count }
@@ -130,7 +130,7 @@ struct ApplyPlanner {
       let isThere: Bool = file.isIntermediate || host.disk?.file.bytes == file.bytes(for: host)
       return isThere ? nil : Step(host: host, action: .write, file: file)
     }
-    // It may be a new machine, which lacks the address that an older file has for it.
+    // The host may be a new machine, which lacks the address that an older file has for it.
     let wanted: NodeSettings? = target.node(host.node)
     guard let wanted, file.node(host.node)?.addresses == wanted.addresses else { return nil }
     var step = Step(host: host, action: .start, file: file, key: try key(for: host, file))

@@ -5,14 +5,14 @@ import ConfigFile
 import Control
 import System
 
-/// Where a host keeps its part in a cluster.
+/// The paths of the daemon that serves one cluster on a host: batond, or the witness.
 package struct DaemonLocation: Hashable, Sendable {
   static let server = DaemonLocation(
     path: UsualPaths.configuration,
     runtimeDirectory: ControlSocket.defaultRuntimeDirectory
   )
 
-  /// That of the configuration.
+  /// The path of the configuration file.
   let path: String
   let runtimeDirectory: String
 
@@ -26,8 +26,8 @@ package struct DaemonLocation: Hashable, Sendable {
   /// A copy of the text in force, for when the file itself has been edited.
   var recordPath: String { "\(directory)/.\(Self.baseName(path)).loaded" }
 
-  /// Where a configuration's `key-file` is. A witness prefers a file in its own directory, as `WitnessDirectory` has
-  /// it.
+  /// Where a configuration's `key-file` is. A witness prefers a file in its own directory, by the same rule as
+  /// `WitnessDirectory`.
   func keyPath(_ keyFile: String) -> String {
     let named: String = keyFile.hasPrefix("/") ? keyFile : "\(directory)/\(keyFile)"
     let inner: [Substring] = named.dropFirst(UsualPaths.witness.count).split(separator: "/")
@@ -40,11 +40,11 @@ package struct DaemonLocation: Hashable, Sendable {
 
 package struct HostFile: Hashable, Sendable {
   let bytes: [UInt8]
-  /// By the host's clock.
+  /// The file's ctime, by the host's clock.
   let changed: Timestamp
 }
 
-/// A configuration on a host, which may be anything.
+/// A configuration file on a host, which need not be valid.
 struct StoredConfiguration: Sendable {
   let file: HostFile
   /// Nil if it is invalid.
@@ -61,7 +61,7 @@ struct StoredConfiguration: Sendable {
 /// A key file on a host.
 struct StoredKeys: Sendable {
   let file: HostFile
-  /// The signing one first; none if the file is invalid.
+  /// The signing key comes first. The list is empty if the file is invalid.
   let keys: [SharedKey]
 
   init(_ file: HostFile) {
@@ -80,7 +80,7 @@ struct HostState: Sendable {
   let node: String
   let hostName: String
   let place: DaemonLocation
-  /// Whether its unit can be reloaded. That of an older witness cannot.
+  /// Whether its unit can be reloaded. The unit of an older witness cannot.
   var canReload: Bool = true
   /// Nil unless the node runs.
   var daemon: DaemonState?
@@ -96,8 +96,8 @@ struct HostState: Sendable {
   /// Whether the daemon has read its files since this one was written.
   func hasLoaded(_ file: HostFile) -> Bool { daemon.map { file.changed <= $0.loaded } ?? false }
 
-  /// Whether the file on disk is the one in force. The time still counts, because the daemon overlooks a changed comment,
-  /// and one of 0.1.0 gives no verdict.
+  /// Whether the file on disk is the one in force. The file's time is compared too, because the daemon ignores a
+  /// changed comment, and a daemon of 0.1.0 does not compare its files.
   var isCurrent: Bool {
     guard let disk, let daemon, !unapplied.contains(where: { $0 == daemon.configurationFile }) else { return false }
     return hasLoaded(disk.file) && disk.content?.fingerprint == daemon.fingerprint
@@ -106,7 +106,7 @@ struct HostState: Sendable {
   /// The file in force, if this host alone proves which it is.
   var provenFile: ClusterFile? {
     if isCurrent { return disk?.content }
-    // The record is written after each load. An older one may have been overtaken by a reload by hand.
+    // The record is written after each load. If it is older than the last load, somebody has reloaded by hand.
     guard let record, !hasLoaded(record.file), record.content?.fingerprint == daemon?.fingerprint else { return nil }
     return record.content
   }
@@ -116,7 +116,7 @@ struct HostState: Sendable {
 
 /// All hosts that were reached.
 struct ClusterState: Sendable {
-  /// By the names of their nodes.
+  /// The keys are the names of the nodes.
   let hosts: [String: HostState]
   /// The file that each daemon runs, where that is known.
   let inForce: [String: ClusterFile]

@@ -5,7 +5,7 @@ import Base
 import ConfigFile
 import Settings
 
-/// The way to a configuration. From any point on it, it is the rest of the same way.
+/// Plans the files that lead to a configuration. After an interruption, it yields the remaining stages of the same plan.
 struct StagePlanner {
   /// A file that all hosts get before any gets the next.
   struct Stage {
@@ -22,7 +22,7 @@ struct StagePlanner {
     let rank = { (file: ClusterFile) -> (Int, Int, Int) in
       (changesArbiter(file) ? 1 : 0, distance(file.names), file.isIntermediate ? 0 : 1)
     }
-    // Of equals the master's counts, which is the last to be changed.
+    // In a tie the master's file wins, because the master is changed last.
     return others.reversed().max { rank($0) < rank($1) }
   }
 

@@ -7,7 +7,7 @@ package struct Undo: Sendable {
   let place: DaemonLocation
   /// The order that reverses the step.
   let order: ServiceOrder
-  /// The step's file. The host undoes nothing once it has another.
+  /// The step's file. The host undoes nothing if the file on disk has changed since.
   let written: [UInt8]
   /// The file that was in force, and the one that was on disk, which may be the operator's only copy of an edit.
   let former: (inForce: [UInt8], disk: [UInt8])?
@@ -17,8 +17,8 @@ package struct Undo: Sendable {
   /// The groups that the node had by a manual handover, and takes back with the former file.
   let handedOver: [String]
 
-  /// Nil for a witness and for a key, which leave the host's network alone, and where going back alone could part the
-  /// node from its peers.
+  /// Returns nil for a step on a witness or with a key, which cannot change the host's network. It also returns nil if
+  /// undoing the step on this host alone could cut the node off from its peers.
   init?(_ step: Step, in cluster: ClusterState) {
     guard !step.host.place.isWitness, let file = step.file, !file.isIntermediate else { return nil }
     (place, written) = (step.host.place, file.bytes(for: step.host))

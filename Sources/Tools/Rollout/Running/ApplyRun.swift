@@ -70,7 +70,7 @@ package struct ApplyRun {
 
   // MARK: Before the first change
 
-  /// Writes down what each daemon runs, while that can still be told from the other hosts' files.
+  /// Saves a copy of the file that each daemon runs. After the first step, the other hosts' files may no longer reveal it.
   private func record(_ cluster: ClusterState) throws(RolloutError) {
     for host in cluster.running {
       guard let bytes = cluster.inForce[host.node]?.bytes(for: host) else { continue }
@@ -96,9 +96,9 @@ package struct ApplyRun {
     }
   }
 
-  /// The way back is planned like any other, from what the hosts have now.
+  /// Plans and applies the old file like any other, starting from the hosts' present state.
   ///
-  /// - Returns: The failure, with what has come of it.
+  /// - Returns: The failure, with the result of the rollback in its hint.
   private func rollBack(to old: ClusterFile, from before: ClusterState, after failure: RolloutError) -> RolloutError {
     console.say("Failed: \(failure.message)")
     console.say("Putting the old file back:")
@@ -106,7 +106,7 @@ package struct ApplyRun {
     var result: RolloutError = failure
     do throws(RolloutError) {
       for host in before.running {
-        // It was edited in place, and may be the only copy.
+        // A file that was edited on the host may be the operator's only copy, so it is kept.
         guard let edited = host.disk?.content, edited.shared != before.inForce[host.node]?.shared,
           ClusterFile.goal(of: edited.shared) == target.shared
         else { continue }
@@ -134,16 +134,16 @@ package struct ApplyRun {
 }
 
 extension RolloutOptions {
-  /// The same, with the time that a cluster takes by its own settings.
+  /// These options with a timeout that also allows for the file's heartbeat interval and startup delay.
   func allowing(_ file: ClusterFile) -> RolloutOptions {
     var options: RolloutOptions = self
     options.timeout += file.settings.timing.interval * 10 + file.settings.startupDelay
     return options
   }
 
-  /// False in a dry run.
+  /// Asks the operator for confirmation. Returns false in a dry run.
   ///
-  /// - Throws: That the operator has declined.
+  /// - Throws: If the operator declines.
   func mayBegin(_ question: String, _ console: any Console) throws(RolloutError) -> Bool {
     guard !isDryRun else {
       console.say("Dry run: nothing was changed.")

@@ -17,7 +17,7 @@ final class Fleet {
   /// The hosts share one timeout, since another run locks them all.
   private var lockedOutSince: Duration?
 
-  /// Longer than a lock outlives its connection.
+  /// This exceeds the time for which a host keeps the lock of a dead connection.
   private static let lockTimeout: Duration = .seconds(ShellSession.idleTimeout + 10)
 
   init(_ console: any Console, _ options: RolloutOptions) { (self.console, self.options) = (console, options) }
@@ -27,7 +27,7 @@ final class Fleet {
     return host
   }
 
-  /// Looks at the nodes of a file, at those that they still list, and at all that this run has looked at before.
+  /// Reads the state of the file's nodes, of their daemons' peers, and of all nodes that this run has connected to before.
   func survey(for target: ClusterFile) throws(RolloutError) -> ClusterState {
     var obstacles: [RolloutError] = []
     // Runs that lock in the same order do not wait for each other forever.
@@ -138,7 +138,7 @@ private struct HostSurvey {
     let (place, daemon): (DaemonLocation, DaemonState?) = isWitness ? (witness, voter) : (.server, server)
     var state = HostState(node: node, hostName: try host.hostName(), place: place)
     if target.names.contains(node) { try checkIdentity(state.hostName, daemon) }
-    // Under another node's name the host is none of this node's business.
+    // If the host of a leaving node now runs another node, its files and daemon must be left alone.
     guard daemon == nil || isOwn(daemon) || target.names.contains(node) else { return state }
     state.daemon = isOwn(daemon) ? daemon : nil
     if isWitness { state.canReload = try host.canReload(place) }
@@ -170,7 +170,7 @@ private struct HostSurvey {
     }
   }
 
-  /// Where the witness has this cluster, or would have it, and the key files of its other clusters.
+  /// Returns the witness's present or future paths for this cluster, and the key files of its other clusters.
   private func witnessPlace() throws(RolloutError) -> (DaemonLocation, Set<String>) {
     let paths: [String] = try host.witnessFiles()
     var own: String?

@@ -24,7 +24,7 @@ package struct RolloutOptions: Sendable {
   package init() {}
 }
 
-/// Changes hosts.
+/// Carries out steps on the hosts.
 struct StepRunner {
   let fleet: Fleet
   let console: any Console
@@ -35,11 +35,11 @@ struct StepRunner {
   var isRollback: Bool = false
   var keyAccess: FileAccess = .rootOnly
 
-  /// A daemon gives up reading its files after this time, and one of 0.1.0 refuses them in silence.
+  /// A daemon gives up reading its files after this time, and a daemon of 0.1.0 does not report a refusal.
   private static let loadTimeout: Duration = .seconds(10)
-  /// A probe that fails so often in a row is wrong.
+  /// A changed probe that fails this many times in a row fails the step.
   private static let probeAttempts: Int = 3
-  /// Reports are read one after another, and may catch a move halfway.
+  /// The pause before damage is checked again. Reports are read one after another, and may catch a move halfway.
   private static let secondLook: Duration = .milliseconds(250)
   /// Shorter waits are routine, and are not mentioned.
   private static let quietWait: Duration = .seconds(2)
@@ -87,7 +87,7 @@ struct StepRunner {
     }
   }
 
-  /// Waits for the reports of these nodes, but not while they show damage.
+  /// Waits until `shortfall` finds nothing in the reports of these nodes. Fails early if they show damage.
   private func watch(
     _ nodes: Set<String>,
     started: String? = nil,
@@ -177,8 +177,8 @@ struct StepRunner {
     if step.action != .reload, !isRollback { try restoreHandovers(to: step.host) }
   }
 
-  /// A master that stops ends its manual handover, and so do other priorities. This repeats it where the priorities are
-  /// still, or again, the same. A failure is only reported, since another file would not mend it.
+  /// A stop of the master or a change of priorities ends a manual handover. This repeats the handover if the priorities are
+  /// those from before the run. A failure is only reported, since another file would not mend it.
   ///
   /// - Parameter found: The host as it was before the run.
   func restoreHandovers(to found: HostState) throws(RolloutError) {
@@ -219,7 +219,7 @@ struct StepRunner {
         try host.daemon(at: place).map(verification.isLoaded) == true ? nil : "\(step.node) has not loaded the file"
       }
     }
-    // A changed probe keeps its verdict for some time, and by then the master would have it too.
+    // Changed probes are tried now, because their old verdict may last until the master has the new file too.
     for probe in step.probes where verification.wasEligible(for: probe.group) {
       var answer: HostAnswer = try host.probe(probe.name, of: probe.group, at: place)
       for _ in 1..<Self.probeAttempts where !answer.isSuccess {
@@ -243,7 +243,7 @@ struct StepRunner {
   private func give(_ order: ServiceOrder, _ step: Step) throws(RolloutError) {
     let answer: HostAnswer = try fleet.host(step.node).order(order, at: step.host.place)
     guard answer.isSuccess else {
-      // Of a failed job systemctl says only where to look.
+      // For a failed job systemctl only points to the journal, so its output is left out.
       let isJob: Bool = answer.lines.contains { $0.hasPrefix("Job for ") }
       let message: String = "cannot \(order) \(step.host.place.unit) on \(step.node)"
       throw RolloutError(.failed, message, details: isJob ? [] : answer.lines)
