@@ -16,7 +16,8 @@ extension Node {
   /// How long a report on all groups keeps this node and its peers busy.
   var reportingTime: Duration { Duration.microseconds(30) * (groups.count * sessions.count) }
 
-  /// The least time between two heartbeats. Thousands of groups take a while to send and to read.
+  /// The least time before an early or repeated heartbeat, since thousands of groups take a while to send and to read.
+  /// It never delays a regular one.
   var speakingTime: Duration {
     guard settingsIndex.pacing > .zero else { return reportingTime }
     // Long round trips show that a slow host is falling behind with the group records. Sending more often would keep it

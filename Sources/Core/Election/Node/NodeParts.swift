@@ -24,7 +24,7 @@ enum Shutdown: Hashable, Codable, Sendable {
 }
 
 extension Node {
-  /// Counts of authentic heartbeats that changed nothing.
+  /// Counts of heartbeats that were dropped, some by their header alone and so before authentication.
   package struct Rejections: Hashable, Codable, Sendable {
     /// From another cluster, to another node, or from an unknown sender.
     package var misaddressed = 0

@@ -47,7 +47,8 @@ struct Counted {
 }
 
 extension ServiceTraffic {
-  /// The connections that a drain waits for. Closed TCP connections, which linger for two minutes, do not count.
+  /// The connections that a drain waits for. A TCP port's closed connections, which linger for two minutes, do not
+  /// count. Other services, including those by firewall mark, count inactive entries too.
   fileprivate func open(of server: ServerCounters) -> Int {
     switch self {
     case .port(_, _, over: .tcp): Int(server.active)

@@ -76,7 +76,8 @@ package final class GuardianLink: Sendable {
   // MARK: Reports
 
   /// Tells the guardian, without blocking, that the agent is alive. Called on the heartbeat loop at every interval and
-  /// when the death notices change. A guardian that has not read for a second is killed, to be replaced.
+  /// when the death notices change. A guardian that has not read for a second, plus a millisecond for each address that
+  /// it may be removing, is killed, to be replaced.
   ///
   /// - Parameters:
   ///   - holds: Whether any address is held.

@@ -58,7 +58,8 @@ struct NativeElection: Hashable, Codable, Sendable {
     ping = nil
   }
 
-  /// Pings the VIPs if that is due.
+  /// If a ping is due, pings one VIP for each interface and family, by address resolution and then an echo, and
+  /// schedules the next.
   mutating func sendPing(_ group: WireID, to servable: [VirtualAddress], _ pass: inout Pass) {
     guard let due = ping?.schedule(pass.context, &pass.outbox.pings),
       pass.wait(for: .ping, until: due) == .over

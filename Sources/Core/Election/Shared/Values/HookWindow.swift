@@ -13,7 +13,8 @@ package enum HookProgress: Hashable, Codable, Sendable {
 /// Whether a hook may be restarting a service just now.
 struct HookWindow: Hashable, Codable, Sendable {
   var running: Int = 0
-  /// When a hook last succeeded. A success is discarded if a later hook of the same group fails.
+  /// The latest success of any group's hook. If that group's next hook fails, this falls back to the latest success of
+  /// another group, or to nil.
   var lastSuccess: Instant?
 
   /// How long after a hook a probe failure is still attributed to it. A service manager may return before the old
