@@ -32,14 +32,21 @@ package enum MonotonicClock {
   package static func wait(
     atMost timeout: Duration,
     every pause: Duration = .milliseconds(5),
-    until condition: () -> Bool
-  ) -> Bool {
+    until condition: () throws -> Bool
+  ) rethrows -> Bool {
     let deadline = now + timeout
-    while !condition() {
+    while try !condition() {
       if now >= deadline { return false }
       sleep(for: pause)
     }
     return true
+  }
+}
+
+/// Polls until a state is reached, and throws if that takes more than five seconds.
+package func waitUntil(_ state: String, _ isReached: () throws -> Bool) throws {
+  guard try MonotonicClock.wait(atMost: .seconds(5), every: .milliseconds(1), until: isReached) else {
+    throw DrillError("wait until", state, "not reached within 5 s")
   }
 }
 

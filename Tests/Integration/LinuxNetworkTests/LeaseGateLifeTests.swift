@@ -2,6 +2,7 @@
 
 import Base
 import Glibc
+import Testbed
 import Testing
 
 @testable import LinuxNetwork

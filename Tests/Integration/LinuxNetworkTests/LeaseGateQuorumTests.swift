@@ -2,6 +2,7 @@
 
 import Base
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork

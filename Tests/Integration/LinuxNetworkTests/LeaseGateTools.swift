@@ -6,6 +6,7 @@ import CNetlink
 import Glibc
 import Synchronization
 import System
+import Testbed
 
 @testable import LinuxNetwork
 

@@ -71,13 +71,3 @@ extension Namespace {
       .filter { !$0.local.hasPrefix("fe80:") }
   }
 }
-
-/// Looks again and again, for at most five seconds, until the state is reached.
-func waitUntil(_ state: String, _ isReached: () throws -> Bool) throws {
-  let clock = ContinuousClock()
-  let deadline = clock.now + .seconds(5)
-  while try !isReached() {
-    guard clock.now < deadline else { throw StageError(description: "not reached within 5 s: \(state)") }
-    usleep(2_000)
-  }
-}

@@ -4,6 +4,7 @@ import Base
 import CLinux
 import Glibc
 import System
+import Testbed
 import Testing
 
 @testable import LinuxNetwork

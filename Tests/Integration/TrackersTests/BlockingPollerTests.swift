@@ -4,6 +4,7 @@ import Glibc
 import NIOCore
 import NIOPosix
 import Synchronization
+import Testbed
 import Testing
 
 @testable import Probes

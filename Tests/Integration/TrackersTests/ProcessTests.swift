@@ -2,6 +2,7 @@
 
 import Glibc
 import Health
+import Testbed
 import Testing
 
 @testable import Probes

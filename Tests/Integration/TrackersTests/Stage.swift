@@ -100,16 +100,6 @@ extension ProbeOutcome {
   var words: String { "\(self)" }
 }
 
-/// Looks again and again, for at most five seconds, until the state is reached.
-func waitUntil(_ state: String, _ isReached: () throws -> Bool) throws {
-  let clock = ContinuousClock()
-  let deadline = clock.now + .seconds(5)
-  while try !isReached() {
-    guard clock.now < deadline else { throw StageError(description: "not reached within 5 s: \(state)") }
-    usleep(500)
-  }
-}
-
 /// A directory that goes with the test.
 final class Directory {
   let path: String
