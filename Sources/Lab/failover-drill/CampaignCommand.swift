@@ -50,7 +50,7 @@ struct CampaignCommand: ParsableCommand {
   @Flag(help: "Run the agents with real-time priority.")
   var realtime = false
 
-  @OptionGroup var place: Place
+  @OptionGroup var siteOptions: SiteOptions
 
   func validate() throws {
     guard runs > 0, labs > 0 else { throw ValidationError("--runs and --labs must be at least 1.") }
@@ -60,7 +60,7 @@ struct CampaignCommand: ParsableCommand {
   }
 
   func run() throws {
-    try place.run { site throws(DrillError) in
+    try siteOptions.run { site throws(DrillError) in
       var campaign = Campaign(kind, agent: try Baton(directory: site.programs))
       campaign.runs = runs
       if let seed { campaign.seed = seed }

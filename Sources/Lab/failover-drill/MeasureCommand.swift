@@ -188,7 +188,7 @@ struct MeasureCommand: ParsableCommand {
 
   @OptionGroup var hiccups: HiccupOptions
 
-  @OptionGroup var place: Place
+  @OptionGroup var siteOptions: SiteOptions
 
   private static let defaultRuns: Int = 11
 
@@ -215,7 +215,7 @@ struct MeasureCommand: ParsableCommand {
   }
 
   func run() throws {
-    try place.run { site throws(DrillError) in
+    try siteOptions.run { site throws(DrillError) in
       let channel = json ? STDERR_FILENO : STDOUT_FILENO
       func narrate(_ line: String) { site.narrate(line, to: channel) }
       let findings =

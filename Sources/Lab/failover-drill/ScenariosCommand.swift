@@ -89,7 +89,7 @@ struct ScenariosCommand: ParsableCommand {
 
   @OptionGroup var surroundings: SurroundingsOptions
 
-  @OptionGroup var place: Place
+  @OptionGroup var siteOptions: SiteOptions
 
   func validate() throws {
     guard repeats > 0 else { throw ValidationError("--repeat must be at least 1.") }
@@ -119,7 +119,7 @@ struct ScenariosCommand: ParsableCommand {
   func run() throws {
     if surroundings.isChosen {
       if list { return print(surroundings.list) }
-      return try place.run { (site: Site) throws(DrillError) in
+      return try siteOptions.run { (site: Site) throws(DrillError) in
         try surroundings.drill(site, scenarios: scenarios, repeats: repeats, json: json)
       }
     }
@@ -130,7 +130,7 @@ struct ScenariosCommand: ParsableCommand {
       }
       return print(table.lines.joined(separator: "\n"))
     }
-    try place.run(drill)
+    try siteOptions.run(drill)
   }
 
   /// - Returns: The exit status.

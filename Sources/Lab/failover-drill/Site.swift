@@ -25,7 +25,7 @@ struct Site: Sendable {
 }
 
 /// Options that say where to drill.
-struct Place: ParsableArguments {
+struct SiteOptions: ParsableArguments {
   @Flag(help: "Run in a user namespace even as root.")
   var userNamespace = false
 

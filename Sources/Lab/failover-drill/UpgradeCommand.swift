@@ -41,10 +41,10 @@ struct UpgradeCommand: ParsableCommand {
   )
   var newKey = ""
 
-  @OptionGroup var place: Place
+  @OptionGroup var siteOptions: SiteOptions
 
   func run() throws {
-    try place.run { site throws(DrillError) in
+    try siteOptions.run { site throws(DrillError) in
       let (old, new) = (try Release(directory: old), try Release(directory: new ?? site.programs))
       var passages: [UpgradeResult] = []
       var failures: [String] = []
