@@ -44,16 +44,16 @@ package struct ResourceUse: Encodable, Sendable {
         var plan = ClusterPlan(interval: drill.interval)
         plan.groups = load.groups
         plan.probes = false
-        let bench = try Bench(
+        let cluster = try Cluster(
           agent: agent,
           plan: plan,
           workspace: workspace,
           fallbackService: drill.fallbackService
         )
-        defer { bench.tearDown() }
-        try bench.settle()
+        defer { cluster.tearDown() }
+        try cluster.settle()
         let isJudged = number == 0 && drill.judgesFirst
-        for var use in measure(on: bench, for: drill.duration) {
+        for var use in measure(on: cluster, for: drill.duration) {
           use.processorBudget = isJudged ? load.processor : nil
           uses.append(use)
         }
@@ -62,23 +62,23 @@ package struct ResourceUse: Encodable, Sendable {
     return uses
   }
 
-  /// Measures the agents of a bench that has settled, while nothing happens.
-  static func measure(on bench: Bench, for duration: Duration) -> [ResourceUse] {
+  /// Measures the agents of a cluster that has settled, while nothing happens.
+  static func measure(on cluster: Cluster<ClusterPlan>, for duration: Duration) -> [ResourceUse] {
     // Agents announce for a few seconds after a takeover.
     MonotonicClock.sleep(for: .seconds(6))
-    let families = bench.agents.map(\.family)
+    let families = cluster.orderedDaemons.map(\.family)
     let began = MonotonicClock.now
     let before = families.map(processorTime)
     MonotonicClock.sleep(for: duration)
     let after = families.map(processorTime)
     let span = (MonotonicClock.now - began).milliseconds * 1_000_000
-    return zip(bench.lab.hosts, families).map { host, family in
+    return zip(cluster.hosts, families).map { host, family in
       let used = Double(after[host.number] &- before[host.number])
       let memory = family.map { ProcessTable.memory(of: $0.pid) }
       return ResourceUse(
-        agent: bench.agent.name,
-        role: host == bench.alpha ? "master" : "backup",
-        groups: bench.plan.groups,
+        agent: cluster.agent.name,
+        role: host == cluster.alpha ? "master" : "backup",
+        groups: cluster.plan.groups,
         processorPercent: used / span * 100,
         proportionalMiB: Double(family.reduce(0) { $0 + ProcessTable.proportionalMemory(of: $1.pid) }) / 1_024,
         residentMiB: Double(memory.reduce(0) { $0 + $1.resident }) / 1_024,

@@ -197,7 +197,7 @@ struct ComparisonTests {
   @Test("A client's log gives its longest wait and its reconnect, without what came before the fault")
   func outcome() throws {
     func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
-    let exchanges: [LastingClient.Exchange] = [
+    let exchanges: [ExchangeWatch.Exchange] = [
       .init(began: at(0), ended: at(900), isAnswered: true, reset: at(1)),
       .init(began: at(1_000), ended: at(1_250), isAnswered: true, reset: at(1_210), retransmissions: 1),
       .init(began: at(1_260), ended: at(1_261), isAnswered: true),

@@ -20,10 +20,10 @@ struct ConnectionDrillTests {
       try Tool.run(["ip", "-n", alpha.namespace, "address", verb, Lab.virtualAddress + "/32", "dev", "eth0"])
     }
     try address("add")
-    let all: Int = WaitingClients.count
-    #expect(try WaitingClients(in: lab.clientNamespace).finish(since: MonotonicClock.now).finished == all)
+    let all: Int = ResetWatch.count
+    #expect(try ResetWatch(in: lab.clientNamespace).finish(since: MonotonicClock.now).finished == all)
 
-    let abandoned = try WaitingClients(in: lab.clientNamespace)
+    let abandoned = try ResetWatch(in: lab.clientNamespace)
     try address("del")
     var plan = Prober.Plan()
     plan.awaitsLateHandshakes = true
@@ -33,7 +33,7 @@ struct ConnectionDrillTests {
     _ = try prober.stop()
     #expect(prober.slowestLateHandshake > plan.deadline)
 
-    let told = try WaitingClients(in: lab.clientNamespace)
+    let told = try ResetWatch(in: lab.clientNamespace)
     service.crash()
     #expect(MonotonicClock.wait(atMost: .seconds(10)) { told.haveAllEnded })
     #expect(told.finish(since: told.opened).resets.count == all)
@@ -59,13 +59,13 @@ struct ConnectionDrillTests {
     plan.preempt = false
     plan.resetsConnections = false
     let agent = try Baton(directory: BatonTests.programs)
-    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
-    defer { bench.tearDown() }
-    try bench.settle()
-    let waiting = try WaitingClients(in: bench.lab.clientNamespace)
-    try agent.handOver(from: bench.alpha, to: bench.beta)
-    #expect(bench.expect([bench.beta]))
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
+    defer { cluster.tearDown() }
+    try cluster.settle()
+    let waiting = try ResetWatch(in: cluster.lab.clientNamespace)
+    try agent.handOver(from: cluster.alpha, to: cluster.beta)
+    #expect(cluster.expect([cluster.beta]))
     #expect(!MonotonicClock.wait(atMost: .seconds(1)) { waiting.haveAllEnded })
-    #expect(waiting.finish(since: waiting.opened) == ConnectionTally(hung: WaitingClients.count))
+    #expect(waiting.finish(since: waiting.opened) == ConnectionTally(hung: ResetWatch.count))
   }
 }

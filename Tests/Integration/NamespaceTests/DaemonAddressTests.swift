@@ -14,14 +14,14 @@ extension BatonTests {
 
     @Test("One that comes late is used without a restart, and until then everybody is told", arguments: places)
     func late(own: String, other: String, prefix: String) throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         if own.contains(":") {
           try pair.ip(beta.namespace, "addr", "add", "\(other)/\(prefix)", "dev", "eth0", "nodad")
         }
         var plan = DaemonPlan()
         plan.nodeAddresses = [[own], [other]]
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
@@ -41,7 +41,7 @@ extension BatonTests {
 
     @Test("A host behind a translation binds to what it has; a filter that forbids heartbeats is named")
     func translated() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         var plan = DaemonPlan()
         (plan.nodeAddresses, plan.bind) = ([["10.77.0.51"], beta.addresses], alpha.addresses[0])
@@ -49,7 +49,7 @@ extension BatonTests {
         try pair.nft(beta, "add table ip translation")
         try pair.nft(beta, "add chain ip translation output { type nat hook output priority -100; }")
         try pair.nft(beta, "add rule ip translation output \(rule)")
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
@@ -64,6 +64,8 @@ extension BatonTests {
       }
     }
 
-    private func problem(on host: Host, _ pair: DaemonPair) -> String? { pair.peer(of: host)?.paths.first?.problem }
+    private func problem(on host: Host, _ pair: Cluster<DaemonPlan>) -> String? {
+      pair.peer(of: host)?.paths.first?.problem
+    }
   }
 }

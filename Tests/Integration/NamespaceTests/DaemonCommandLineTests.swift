@@ -51,7 +51,7 @@ extension BatonTests {
 
     @Test("A shell proposes the names in the cluster, and nothing where nobody answers")
     func completions() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let runtime = pair.runtime(of: pair.alpha)
         let groups = try proposals(after: "baton", "handover", runtimeDirectory: runtime)
         #expect(groups.contains("web"))
@@ -63,8 +63,8 @@ extension BatonTests {
 
     @Test("The status of a group has every promised key, on master and backup")
     func groupJSON() throws {
-      try DaemonPair.settled { pair in
-        for host in pair.lab.hosts {
+      try Cluster.settled { pair in
+        for host in pair.hosts {
           let isMaster = host == pair.alpha
           let (status, output) = try pair.baton(host, "status", "web", "--json")
           #expect(status == 0)
@@ -110,7 +110,7 @@ extension BatonTests {
       }
       // Nothing listens there.
       let plan = DaemonPlan(probes: "{ http: { http: \"http://127.0.0.1:9/\", interval: 100ms, weight: -1 } }")
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         func listed() throws -> Promised {
           try read(Promised.self, try pair.baton(pair.alpha, "probes", "--json").output)
         }
@@ -132,7 +132,7 @@ extension BatonTests {
 
     @Test("A handover is asked for on either side; one that cannot be is refused with status 1")
     func handover() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         let mark = try pair.mark()
         for (host, arguments) in [
@@ -163,7 +163,7 @@ extension BatonTests {
 
     @Test("Without a daemon the status is 3, and the hint says how to start it")
     func notRunning() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         try pair.write(DaemonPlan(), on: pair.alpha)
         for arguments in [["status"], ["events"], ["handover", "web"], ["maintenance", "on"], ["why", "web"]] {
           let result = try pair.baton(pair.alpha, arguments)
@@ -184,11 +184,11 @@ extension BatonTests {
 
     @Test("Nobody waits for connections that this host does not count")
     func uncountedDrain() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         var plan = DaemonPlan()
         plan.services = "{ http: { port: 80, servers: [10.77.0.1], forwarding: dr } }"
-        for host in pair.lab.hosts { try pair.write(plan, on: host) }
-        for host in pair.lab.hosts { try pair.start(on: host) }
+        for host in pair.hosts { try pair.write(plan, on: host) }
+        for host in pair.hosts { try pair.start(on: host) }
         try pair.waitUntilSettled(master: pair.alpha)
         let result = try pair.baton(pair.alpha, "drain", "http", "10.77.0.1", "--wait")
         // A kernel with IPVS counts none, and the drain is over at once.
@@ -199,17 +199,17 @@ extension BatonTests {
 
     @Test("check ends with 0 for a right file, and with 5 for a wrong one, naming every mistake")
     func check() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         var plan = DaemonPlan()
         let path = pair.configurationPath(on: pair.alpha)
         try pair.write(plan, on: pair.alpha)
-        let right = try DaemonPair.baton(["check", path])
+        let right = try Cluster.baton(["check", path])
         #expect(right.status == 0 && right.output.contains("Group web"), "\(right)")
 
         plan.interval = "soon"
         plan.virtualAddresses = ["10.77.0.100"]
         try pair.write(plan, on: pair.alpha)
-        let wrong = try DaemonPair.baton(["check", path])
+        let wrong = try Cluster.baton(["check", path])
         let mistakes = wrong.output.split(separator: "\n").filter { $0.hasPrefix(path + ":") }
         #expect(wrong.status == 5 && mistakes.count == 2, "\(wrong)")
       }

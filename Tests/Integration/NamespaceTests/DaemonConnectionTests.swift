@@ -1,6 +1,7 @@
 // What becomes of open connections when real daemons move an address.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -10,16 +11,18 @@ struct DaemonConnectionTests {
   private static let addresses: [String] = [Lab.virtualAddress, "2001:db8::100"]
 
   /// A pair with a VIP of each family, which stays where it is.
-  private func withPair(_ change: (inout DaemonPlan) -> Void = { _ in }, _ body: (DaemonPair) throws -> Void) throws {
+  private func withPair(_ change: (inout DaemonPlan) -> Void = { _ in }, _ body: (Cluster<DaemonPlan>) throws -> Void)
+    throws
+  {
     var plan = DaemonPlan()
     (plan.virtualAddresses, plan.preempt) = ([Self.addresses[0] + "/24", Self.addresses[1] + "/64"], false)
     change(&plan)
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       for (number, namespace) in Self.namespaces(pair).enumerated() {
         try Self.shell(namespace, "sysctl -qw net.ipv6.conf.all.disable_ipv6=0 net.ipv6.conf.default.disable_ipv6=0")
         try pair.ip(namespace, "address", "add", "2001:db8::\(number + 1)/64", "dev", "eth0", "nodad")
       }
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         try pair.write(plan, on: host)
         try pair.start(on: host)
       }
@@ -28,8 +31,8 @@ struct DaemonConnectionTests {
     }
   }
 
-  private static func namespaces(_ pair: DaemonPair) -> [String] {
-    pair.lab.hosts.map(\.namespace) + [pair.lab.clientNamespace]
+  private static func namespaces(_ pair: Cluster<DaemonPlan>) -> [String] {
+    pair.hosts.map(\.namespace) + [pair.lab.clientNamespace]
   }
 
   private static func shell(_ namespace: String, _ script: String) throws {
@@ -41,21 +44,21 @@ struct DaemonConnectionTests {
   }
 
   /// Connections to both VIPs on alpha.
-  private func connect(_ pair: DaemonPair, from namespaces: [String]) throws -> [IdleConnection] {
+  private func connect(_ pair: Cluster<DaemonPlan>, from namespaces: [String]) throws -> [Connection] {
     try namespaces.flatMap { source in
-      try Self.addresses.map { try IdleConnection(from: source, to: $0, servedIn: pair.alpha.namespace) }
+      try Self.addresses.map { try Connection(from: source, to: $0, servedIn: pair.alpha.namespace) }
     }
   }
 
-  private func awaitList(of count: Int, _ pair: DaemonPair) throws {
+  private func awaitList(of count: Int, _ pair: Cluster<DaemonPlan>) throws {
     try pair.wait(for: "beta to have the list") { pair.group(on: pair.beta)?.connections?.listed == count }
   }
 
   @Test("A handover ends both ends of all connections, from anywhere, and says so", arguments: [nil, 51] as [Int?])
   func handover(virtualRouter: Int?) throws {
     try withPair({ $0.virtualRouter = virtualRouter }) { pair in
-      let connections: [IdleConnection] = try connect(pair, from: Self.namespaces(pair))
-      let bystander = try IdleConnection(
+      let connections: [Connection] = try connect(pair, from: Self.namespaces(pair))
+      let bystander = try Connection(
         from: pair.lab.clientNamespace,
         to: pair.alpha.addresses[0],
         servedIn: pair.alpha.namespace
@@ -63,21 +66,21 @@ struct DaemonConnectionTests {
       #expect(try pair.baton(pair.alpha, "handover", "web").status == 0)
       try pair.wait(for: "all to end") { connections.allSatisfy(\.isEnded) }
       try pair.wait(for: "the events") {
-        pair.lab.hosts.allSatisfy { pair.events(of: $0).contains { $0.kind == "reset" } }
+        pair.hosts.allSatisfy { pair.events(of: $0).contains { $0.kind == "reset" } }
       }
       #expect(bystander.carries())
       let counts = try #require(pair.group(on: pair.alpha)?.connections)
       #expect(counts.aborted == 8 && counts.tickled == 0 && counts.drained == 0)
       let metrics: String = try pair.baton(pair.beta, "metrics").output
       #expect(metrics.split(separator: "\n").contains { $0.contains("method=\"tickle\"") && !$0.hasSuffix(" 0") })
-      #expect(pair.lab.hosts.allSatisfy { pair.status(of: $0)?.rejectedDatagrams["dropped"] == 0 })
+      #expect(pair.hosts.allSatisfy { pair.status(of: $0)?.rejectedDatagrams["dropped"] == 0 })
     }
   }
 
   @Test("So does an agent that is stopped or killed", arguments: [SIGTERM, SIGKILL])
   func end(signal: Int32) throws {
     try withPair { pair in
-      let connections: [IdleConnection] = try connect(pair, from: Self.namespaces(pair))
+      let connections: [Connection] = try connect(pair, from: Self.namespaces(pair))
       if signal == SIGTERM {
         try pair.end(pair.alpha, by: signal)
       } else {
@@ -101,21 +104,21 @@ struct DaemonConnectionTests {
       try Self.shell(pair.alpha.namespace, Self.publishing)
       try pair.wait(for: "the bridge to forward") { Self.reaches("172.17.0.2", from: pair.alpha.namespace) }
       let client: String = pair.lab.clientNamespace
-      let published = try IdleConnection(
+      let published = try Connection(
         from: client,
         to: Lab.virtualAddress,
         port: 7001,
         servedIn: inner[0]
       )
-      let forwarded = try IdleConnection(
+      let forwarded = try Connection(
         from: client,
         to: Lab.virtualAddress,
         port: 7002,
         servedIn: inner[1]
       )
-      let connections: [IdleConnection] = try connect(pair, from: [client, pair.beta.namespace]) + [published]
+      let connections: [Connection] = try connect(pair, from: [client, pair.beta.namespace]) + [published]
       try awaitList(of: 5, pair)
-      try pair.lab.inject(.powerOff(pair.alpha))
+      try pair.inject(.powerOff(pair.alpha))
       try pair.wait(for: "the clients to be reset") { connections.allSatisfy(\.isClientEnded) }
       #expect(!forwarded.isClientEnded)
     }
@@ -134,13 +137,13 @@ struct DaemonConnectionTests {
   @Test("Connections survive a reload, a split brain and a restart without a successor")
   func survival() throws {
     try withPair { pair in
-      let connections: [IdleConnection] = try connect(pair, from: [pair.lab.clientNamespace, pair.alpha.namespace])
+      let connections: [Connection] = try connect(pair, from: [pair.lab.clientNamespace, pair.alpha.namespace])
       try awaitList(of: 6, pair)
       try pair.reload(pair.alpha)
-      try pair.lab.inject(.heartbeatsBlocked)
+      try pair.inject(.heartbeatsBlocked)
       try pair.wait(for: "a split brain") { pair.group(on: pair.beta)?.state == .master }
       try pair.expectToLast("nobody is reset", for: .seconds(1)) { !connections.contains(where: \.isClientEnded) }
-      try pair.lab.heal()
+      try pair.heal()
       try pair.waitUntilSettled(master: pair.alpha)
       for host in [pair.beta, pair.alpha] { try pair.end(host, by: SIGTERM) }
       try pair.start(on: pair.alpha)
@@ -153,10 +156,10 @@ struct DaemonConnectionTests {
   func oldPort() throws {
     try withPair { pair in
       let filter = "table inet f { chain i { type filter hook input priority 0; ct state invalid counter drop; }; }"
-      for host in pair.lab.hosts { try pair.nft(host, filter) }
-      func connect(to host: Host) throws -> [IdleConnection] {
+      for host in pair.hosts { try pair.nft(host, filter) }
+      func connect(to host: Host) throws -> [Connection] {
         try Self.addresses.enumerated().map {
-          try IdleConnection(from: pair.lab.clientNamespace, 871 + UInt16($0), to: $1, servedIn: host.namespace)
+          try Connection(from: pair.lab.clientNamespace, 871 + UInt16($0), to: $1, servedIn: host.namespace)
         }
       }
       var connections = try connect(to: pair.alpha)
@@ -199,7 +202,7 @@ struct DaemonConnectionTests {
       try pair.nft(pair.alpha, "table inet f { chain i { \(rules) }; }")
       let connections = try connect(pair, from: [pair.lab.clientNamespace])
       try awaitList(of: 2, pair)
-      try pair.lab.inject(.heartbeatsBlocked)
+      try pair.inject(.heartbeatsBlocked)
       try pair.wait(for: "a split brain") { pair.group(on: pair.beta)?.state == .master }
       try pair.expectToLast("nobody is reset", for: .seconds(1)) { !connections.contains(where: \.isClientEnded) }
     }
@@ -207,7 +210,7 @@ struct DaemonConnectionTests {
 
   @Test("baton check names a firewall that would swallow the resets")
   func strictFirewall() throws {
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       try pair.write(DaemonPlan(), on: pair.alpha)
       try pair.nft(
         pair.alpha,

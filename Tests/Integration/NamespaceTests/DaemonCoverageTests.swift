@@ -1,6 +1,7 @@
 // Hosts that cannot serve all addresses of a group: the rest is served all the same, by the host that can serve most.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -9,9 +10,11 @@ extension BatonTests {
   @Suite("Groups served in part")
   struct DaemonCoverageTests {
     /// How many of the group's addresses each host cannot serve, as a host sees it.
-    private func lacking(_ pair: DaemonPair) -> [Int?] { pair.group(on: pair.alpha)?.nodes.map(\.lacking) ?? [] }
+    private func lacking(_ pair: Cluster<DaemonPlan>) -> [Int?] {
+      pair.group(on: pair.alpha)?.nodes.map(\.lacking) ?? []
+    }
 
-    private func answers(_ address: String, _ pair: DaemonPair) -> Bool {
+    private func answers(_ address: String, _ pair: Cluster<DaemonPlan>) -> Bool {
       let ping = ["ip", "netns", "exec", pair.lab.clientNamespace, "ping", "-c", "1", "-W", "1", address]
       return (try? Tool.run(ping)) != nil
     }
@@ -23,8 +26,8 @@ extension BatonTests {
 
     @Test("A bridge without a carrier on both hosts costs its own address only, and the first to get one has the group")
     func bridge() throws {
-      try DaemonPair.inLab { pair in
-        for host in pair.lab.hosts {
+      try Cluster.inLab { pair in
+        for host in pair.hosts {
           try pair.ip(host.namespace, "link", "add", "br9", "type", "bridge")
           try pair.ip(host.namespace, "link", "add", "v9", "type", "veth", "peer", "name", "w9")
           try pair.ip(host.namespace, "link", "set", "v9", "master", "br9")
@@ -32,7 +35,7 @@ extension BatonTests {
         }
         var plan = DaemonPlan()
         plan.virtualAddresses += ["10.9.0.10/24 on br9"]
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
@@ -57,7 +60,7 @@ extension BatonTests {
       var plan = DaemonPlan()
       plan.isGated = isGated
       plan.virtualAddresses += ["fd00:77::100/64"]
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let mark = try pair.mark()
         try turnIPv6(on: false, pair.beta)
         try pair.wait(for: "beta to say that it lacks one") { lacking(pair) == [0, 1] }
@@ -89,10 +92,10 @@ extension BatonTests {
 
     @Test("An address that a reload brings is not tried where it cannot be served", arguments: hindrances)
     func reload(address: String, hindrance: String) throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         var plan = DaemonPlan()
         plan.virtualAddresses += ["\(address) on v9"]
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           let commands = "ip link add v9 up type veth peer name w9 && ip link set w9 up && \(hindrance)"
           try Tool.run(["ip", "netns", "exec", host.namespace, "sh", "-c", commands])
           try pair.write(plan, on: host)
@@ -101,7 +104,7 @@ extension BatonTests {
         let addresses = { try pair.ip(pair.alpha.namespace, "-brief", "address", "show", "v9", "scope", "global") }
         let (mark, before) = (try pair.mark(), try addresses())
         // The backup first: a master that lacks more than it does would hand over.
-        for host in pair.lab.hosts.reversed() { try pair.reload(host) }
+        for host in pair.hosts.reversed() { try pair.reload(host) }
         try pair.wait(for: "both to lack one") { lacking(pair) == [1, 1] }
         try pair.exchange(3)
         pair.expectSameMaster(since: mark)
@@ -111,14 +114,14 @@ extension BatonTests {
 
     @Test("One file serves hosts that call an interface by different names")
     func names() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let beta = pair.beta.namespace
         try pair.ip(beta, "link", "set", "eth0", "down")
         try pair.ip(beta, "link", "set", "eth0", "name", "ens3")
         try pair.ip(beta, "link", "set", "ens3", "up")
         var plan = DaemonPlan()
         plan.otherName = "ens3"
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }

@@ -1,6 +1,7 @@
 // What a real pair says of itself after something went wrong, for the morning after.
 
 import Control
+import Drill
 import FoundationEssentials
 import Glibc
 import Testbed
@@ -11,7 +12,7 @@ extension BatonTests {
   struct DaemonDiagnosisTests {
     @Test("A pair that is well has nothing bad, and a stopped one is told from a broken network")
     func diagnosis() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         let healthy = try pair.diagnose(on: alpha)
         #expect(healthy.status == 0, "\(healthy.output)")
@@ -40,7 +41,7 @@ extension BatonTests {
 
     @Test("An outage is told by who took over, and its cause by who died")
     func report() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         func outages(_ options: String...) throws -> [AvailabilityReport.Outage] {
           let text = try pair.baton(beta, ["report", "web", "--json"] + options).output

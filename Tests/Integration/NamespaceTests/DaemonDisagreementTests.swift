@@ -10,12 +10,12 @@ extension BatonTests {
   struct DaemonDisagreementTests {
     @Test("A group that is renamed on one host after the other stays where it is, and both hosts say what disagrees")
     func renamed() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         var plan = DaemonPlan()
         plan.group = "www"
         try pair.write(plan, on: pair.alpha)
         try pair.reload(pair.alpha)
-        try pair.wait(for: "both hosts to see the other name") { pair.lab.hosts.allSatisfy { disagrees($0, pair) } }
+        try pair.wait(for: "both hosts to see the other name") { pair.hosts.allSatisfy { disagrees($0, pair) } }
         try pair.expectToLast("only alpha has the address") {
           pair.has(Lab.virtualAddress, pair.alpha) && !pair.has(Lab.virtualAddress, pair.beta)
         }
@@ -25,16 +25,16 @@ extension BatonTests {
 
         try pair.write(plan, on: pair.beta)
         try pair.reload(pair.beta)
-        try pair.wait(for: "both hosts to agree") { !pair.lab.hosts.contains { disagrees($0, pair) } }
+        try pair.wait(for: "both hosts to agree") { !pair.hosts.contains { disagrees($0, pair) } }
         #expect(pair.has(Lab.virtualAddress, pair.alpha) && !pair.has(Lab.virtualAddress, pair.beta))
-        #expect(pair.lab.hosts.map { pair.group(on: $0)?.master } == ["alpha", "alpha"])
+        #expect(pair.hosts.map { pair.group(on: $0)?.master } == ["alpha", "alpha"])
         #expect(try pair.journal(of: pair.alpha).allSatisfy { $0.kind != "addresses" }, "the address was never gone")
       }
     }
 
     @Test("A VIP that only the master's file has is lost by no planned move, and by a stop with a warning")
     func missingAddress() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (alpha, beta): (Host, Host) = (pair.alpha, pair.beta)
         let extra: String = Lab.virtualAddress.split(separator: ".").dropLast().joined(separator: ".") + ".140"
         var plan = DaemonPlan()
@@ -42,7 +42,7 @@ extension BatonTests {
         try pair.write(plan, on: alpha)
         try pair.reload(alpha)
         try pair.wait(for: "both hosts to see what beta lacks") {
-          pair.lab.hosts.allSatisfy { pair.group(on: $0)?.nodes.last?.missingAddresses == extra }
+          pair.hosts.allSatisfy { pair.group(on: $0)?.nodes.last?.missingAddresses == extra }
         }
         for (onDisk, obstacle) in [(DaemonPlan(), nil), (plan, "missing-addresses")] as [(DaemonPlan, String?)] {
           try pair.write(onDisk, on: alpha)
@@ -62,7 +62,7 @@ extension BatonTests {
         try pair.end(alpha, by: SIGTERM)
         try pair.wait(for: "beta to serve, and both to warn") {
           pair.has(Lab.virtualAddress, beta)
-            && pair.lab.hosts.allSatisfy {
+            && pair.hosts.allSatisfy {
               pair.loggedEvents(of: $0).has("configuration", ["node": "beta", "addresses": extra])
             }
         }
@@ -84,14 +84,14 @@ extension BatonTests {
         try pair.waitUntilSettled(master: alpha)
         #expect(try pair.baton(alpha, "handover", "web").status == 0)
         try pair.wait(for: "beta to serve both") { pair.has(extra, beta) && pair.isHeld(by: beta) }
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           #expect(pair.group(on: host)?.nodes.first?.failbackHeld == true)
         }
       }
     }
 
     /// Whether a host says that the other one has the group's address under another name.
-    private func disagrees(_ host: Host, _ pair: DaemonPair) -> Bool {
+    private func disagrees(_ host: Host, _ pair: Cluster<DaemonPlan>) -> Bool {
       pair.group(on: host)?.nodes.contains { $0.elsewhere == Lab.virtualAddress } ?? false
     }
   }

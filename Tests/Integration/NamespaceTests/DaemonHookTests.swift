@@ -23,9 +23,9 @@ extension BatonTests {
     }
 
     /// Starts a pair whose hosts have hooks of their own directories.
-    private func settled(_ hooks: (Host) throws -> String, _ body: (DaemonPair) throws -> Void) throws {
-      try DaemonPair.inLab { pair in
-        for host in pair.lab.hosts {
+    private func settled(_ hooks: (Host) throws -> String, _ body: (Cluster<DaemonPlan>) throws -> Void) throws {
+      try Cluster.inLab { pair in
+        for host in pair.hosts {
           try pair.write(plan(hooks: try hooks(host)), on: host)
           try pair.start(on: host)
         }
@@ -55,8 +55,8 @@ extension BatonTests {
 
     @Test("A probe that has become unsafe keeps its verdict, and the other node warns of it")
     func unsafeProbe() throws {
-      try DaemonPair.inLab { pair in
-        for host in pair.lab.hosts {
+      try Cluster.inLab { pair in
+        for host in pair.hosts {
           var plan = DaemonPlan()
           plan.probes = "{ own: { exec: [\(try script("check", "true", on: host))], user: root, fall: 1 } }"
           try pair.write(plan, on: host)
@@ -293,8 +293,8 @@ extension BatonTests {
 
     @Test("Programs end as they do, also where whoever started the daemon wanted to know nothing of that")
     func ignoredEnds() throws {
-      try DaemonPair.inLab { pair in
-        for host in pair.lab.hosts {
+      try Cluster.inLab { pair in
+        for host in pair.hosts {
           try pair.write(plan(hooks: "{ before-promote: /bin/true }"), on: host)
           try pair.start(on: host, environment: ["--ignore-signal=CHLD"])
         }

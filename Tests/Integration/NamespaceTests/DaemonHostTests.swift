@@ -1,6 +1,7 @@
 // A host has addresses and interfaces for other ends than Baton's: they are left alone, and virtual addresses follow what becomes
 // of them.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -12,10 +13,10 @@ extension BatonTests {
 
     @Test("An address that the host has by itself stays, and bars the host from the group until it is gone")
     func ownAddress() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         try pair.ip(alpha.namespace, "addr", "add", Self.address + "/24", "dev", "eth0")
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(DaemonPlan(), on: host)
           try pair.start(on: host)
         }
@@ -34,7 +35,7 @@ extension BatonTests {
     func renamed(isGated: Bool) throws {
       var plan = DaemonPlan()
       plan.isGated = isGated
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         try pair.ip(alpha.namespace, "link", "set", "eth0", "name", "lan0")
         try pair.wait(for: "beta to take over") {

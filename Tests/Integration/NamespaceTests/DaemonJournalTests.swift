@@ -1,6 +1,7 @@
 // What is left of an agent that was killed: a journal that says so, and metrics that claim nothing.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -9,7 +10,7 @@ extension BatonTests {
   @Suite("The journal on disk, and metrics")
   struct DaemonJournalTests {
     /// The lines of `baton metrics` that have a value.
-    private func metrics(of host: Host, _ pair: DaemonPair) throws -> [Substring] {
+    private func metrics(of host: Host, _ pair: Cluster<DaemonPlan>) throws -> [Substring] {
       let (status, output) = try pair.baton(host, "metrics")
       #expect(status == 0)
       return output.split(separator: "\n").filter { !$0.hasPrefix("#") }
@@ -17,7 +18,7 @@ extension BatonTests {
 
     @Test("A killed master leaves no state in the metrics, and its successor counts the failover")
     func metrics() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         #expect(try metrics(of: alpha, pair).contains(#"baton_group_master{cluster="lab",group="web"} 1"#))
         #expect(try metrics(of: beta, pair).contains(#"baton_group_master{cluster="lab",group="web"} 0"#))
@@ -37,7 +38,7 @@ extension BatonTests {
 
     @Test("What happened before the agent was killed can be asked for after its next start")
     func journal() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let alpha = pair.alpha
         func events(_ filter: EventFilter) throws -> [EventRecord] {
           try pair.client(of: alpha).events(limit: 100, matching: filter)
@@ -61,8 +62,12 @@ extension BatonTests {
     }
 
     /// Gives a host's journal a small disk of its own, for as long as a test lasts.
-    private func withDisk(on host: Host, of pair: DaemonPair, _ option: String, _ body: (String) throws -> Void) throws
-    {
+    private func withDisk(
+      on host: Host,
+      of pair: Cluster<DaemonPlan>,
+      _ option: String,
+      _ body: (String) throws -> Void
+    ) throws {
       let directory = pair.runtime(of: host) + "/journal"
       try Tool.run(["mkdir", "-p", directory])
       try Tool.run(["mount", "-t", "tmpfs", "-o", "size=64k,\(option)", "tmpfs", directory])
@@ -72,13 +77,13 @@ extension BatonTests {
 
     @Test("A disk that is full, read-only or emptied costs records, which are counted, and no failover")
     func disks() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
-        for host in pair.lab.hosts { try pair.write(DaemonPlan(), on: host) }
+        for host in pair.hosts { try pair.write(DaemonPlan(), on: host) }
         try withDisk(on: alpha, of: pair, "rw") { disk in
           _ = try? Tool.run(["dd", "if=/dev/zero", "of=\(disk)/filler", "bs=4k"])
           try withDisk(on: beta, of: pair, "ro") { _ in
-            for host in pair.lab.hosts { try pair.start(on: host) }
+            for host in pair.hosts { try pair.start(on: host) }
             try pair.waitUntilSettled(master: alpha)
             let term = pair.group(on: alpha)?.term
             func journal(_ host: Host) -> JournalReport? { pair.status(of: host)?.journal }
@@ -106,10 +111,10 @@ extension BatonTests {
 
     @Test("Whoever puts a node into maintenance is told if the next start would not know of it")
     func forgottenMaintenance() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
-        for host in pair.lab.hosts { try pair.write(DaemonPlan(), on: host) }
-        for host in pair.lab.hosts { try pair.start(on: host) }
+        for host in pair.hosts { try pair.write(DaemonPlan(), on: host) }
+        for host in pair.hosts { try pair.start(on: host) }
         try pair.waitUntilSettled(master: alpha)
         // A directory stands where the file is written.
         let obstacle = pair.runtime(of: alpha) + "/state.json.new"

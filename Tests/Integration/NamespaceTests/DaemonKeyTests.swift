@@ -12,9 +12,9 @@ struct DaemonKeyTests {
   private let old = DaemonKey(id: 1)
   private let new = DaemonKey(id: 2)
 
-  private func withPair(_ keys: [[DaemonKey]], _ body: (DaemonPair) throws -> Void) throws {
-    try DaemonPair.inLab { pair in
-      for (host, own) in zip(pair.lab.hosts, keys) {
+  private func withPair(_ keys: [[DaemonKey]], _ body: (Cluster<DaemonPlan>) throws -> Void) throws {
+    try Cluster.inLab { pair in
+      for (host, own) in zip(pair.hosts, keys) {
         var plan = DaemonPlan()
         plan.pingsVIP = false
         try pair.write(plan, on: host)
@@ -26,7 +26,7 @@ struct DaemonKeyTests {
     }
   }
 
-  private func refusals(on host: Host, _ pair: DaemonPair) throws -> UInt64 {
+  private func refusals(on host: Host, _ pair: Cluster<DaemonPlan>) throws -> UInt64 {
     let counts: [String: UInt64] = try #require(pair.status(of: host)).rejectedDatagrams
     return counts["unknownKey", default: 0] + counts["badMAC", default: 0]
   }
@@ -34,10 +34,10 @@ struct DaemonKeyTests {
   @Test("A rotation that misses a host loses no heartbeat, connection list or death notice")
   func missedHost() throws {
     try withPair([[old], [old]]) { pair in
-      let mark: DaemonPair.Mark = try pair.mark()
+      let mark: ClusterMark = try pair.mark()
       try pair.write(keys: [new, old], on: pair.alpha)
       try pair.reload(pair.alpha)
-      let connection = try IdleConnection(
+      let connection = try Connection(
         from: pair.lab.clientNamespace,
         to: Lab.virtualAddress,
         servedIn: pair.alpha.namespace
@@ -46,7 +46,7 @@ struct DaemonKeyTests {
       try pair.exchange(3)
       pair.expectSameMaster(since: mark)
       #expect(pair.peer(of: pair.alpha)?.signingKeyID == 1 && pair.peer(of: pair.beta)?.keyIDs == [2, 1])
-      for host in pair.lab.hosts { #expect(pair.status(of: host)?.nodes.map(\.keyIDs) == [[2, 1], [1]]) }
+      for host in pair.hosts { #expect(pair.status(of: host)?.nodes.map(\.keyIDs) == [[2, 1], [1]]) }
 
       kill(try pair.agent(of: pair.alpha), SIGKILL)
       try pair.wait(for: "the death notice") {
@@ -64,9 +64,9 @@ struct DaemonKeyTests {
   @Test("Nodes whose first keys have one id and different secrets find the key that they share")
   func otherSecret() throws {
     try withPair([[new, old], [DaemonKey(id: 2), old]]) { pair in
-      let before: [UInt64] = try pair.lab.hosts.map { try refusals(on: $0, pair) }
+      let before: [UInt64] = try pair.hosts.map { try refusals(on: $0, pair) }
       try pair.exchange(5)
-      #expect(try pair.lab.hosts.map { try refusals(on: $0, pair) } == before)
+      #expect(try pair.hosts.map { try refusals(on: $0, pair) } == before)
       #expect(pair.peer(of: pair.alpha)?.conflictingKeyIDs == [2] && pair.peer(of: pair.beta)?.signingKeyID == 1)
       #expect(try !pair.journal(of: pair.beta).has("transition", ["to": "master"]))
     }

@@ -16,7 +16,7 @@ extension BatonTests {
     func agentKilled() throws {
       var plan = DaemonPlan()
       plan.preempt = false
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         let agent = try pair.agent(of: alpha)
         kill(agent, SIGKILL)
@@ -38,7 +38,7 @@ extension BatonTests {
 
     @Test("A guardian that is killed is replaced, and nothing else changes")
     func guardianKilled() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let mark = try pair.mark()
         let guardian = try #require(pair.status(of: pair.alpha)?.lease?.guardian)
         kill(pid_t(guardian), SIGKILL)
@@ -62,7 +62,7 @@ extension BatonTests {
     func agentHung() throws {
       var plan = DaemonPlan()
       plan.preempt = false
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let agent = try pair.agent(of: pair.alpha)
         kill(agent, SIGSTOP)
         try pair.wait(for: "beta to take over") { pair.group(on: pair.beta)?.state == .master }
@@ -81,7 +81,7 @@ extension BatonTests {
       "A gate that somebody flushes away comes back; the rules of others stay, and an orderly end leaves only those"
     )
     func flushedRuleset() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let alpha = pair.alpha
         let mark = try pair.mark()
         #expect(pair.ruleset(of: alpha).contains("table ip baton"))
@@ -100,7 +100,7 @@ extension BatonTests {
 
     @Test("Rules that were saved on the standby are loaded on the master: it stays one, and answers")
     func savedRuleset() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let alpha = pair.alpha
         let saved = alpha.directory + "/rules"
         try Files.write("flush ruleset\n" + pair.ruleset(of: pair.beta), to: saved)
@@ -124,7 +124,7 @@ extension BatonTests {
     func twoClusters() throws {
       var other = DaemonPlan()
       (other.cluster, other.port, other.virtualAddresses) = ("db", 7113, ["10.77.0.200/24"])
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let mark = try pair.mark()
         let alpha = pair.alpha
         func second(_ plan: DaemonPlan, _ body: (String) throws -> Void) throws {
@@ -135,7 +135,7 @@ extension BatonTests {
           try body(directory)
         }
         try second(other) { directory in
-          let daemon = try pair.program(
+          let daemon = try pair.startProgram(
             [BatonTests.programs + "/batond", "--config", directory + "/baton.yaml", "--runtime-directory", directory],
             on: alpha
           )
@@ -172,7 +172,7 @@ extension BatonTests {
       var plan = DaemonPlan()
       plan.isGated = false
       plan.preempt = false
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         #expect(pair.status(of: pair.alpha)?.lease?.gate == .off)
         #expect(!pair.ruleset(of: pair.alpha).contains("baton"))
         try pair.end(pair.alpha, by: SIGKILL)
@@ -185,7 +185,7 @@ extension BatonTests {
 
     @Test("The address of a host whose daemon is gone does not outlast a firewall reload for long")
     func flushWithoutDaemon() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         try pair.end(pair.alpha, by: SIGKILL)
         try pair.nft(pair.alpha, "flush", "ruleset")
         // 3.7 s, and some room for a busy machine.
@@ -197,11 +197,11 @@ extension BatonTests {
 
     @Test("A second daemon on the same directory is refused, and touches nothing")
     func secondDaemon() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let mark = try pair.mark()
         let pidFile = pair.runtime(of: pair.alpha) + "/batond.pid"
         let pid = Files.text(of: pidFile)
-        #expect(pid.map { $0.trimmed } == "\(try pair.process(of: pair.alpha).pid)")
+        #expect(pid.map { $0.trimmed } == "\(try pair.daemon(on: pair.alpha).pid)")
         let rules = pair.ruleset(of: pair.alpha)
         let second = try pair.batond(pair.alpha)
         #expect(second.status == 1, "\(second.output)")
@@ -216,14 +216,14 @@ extension BatonTests {
 
     @Test("A daemon warns that --user has no effect with --helper")
     func ignoredUser() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let directory = pair.alpha.directory + "/second"
         try Files.makeDirectory(directory)
         let command: [String] = [
           "\(BatonTests.programs)/batond", "--config", "\(directory)/baton.yaml", "--runtime-directory", directory,
           "--helper", "\(directory)/helper", "--user", "nobody",
         ]
-        let daemon = try pair.program(command, on: pair.alpha)
+        let daemon = try pair.startProgram(command, on: pair.alpha)
         defer { daemon.kill(.everything) }
         try pair.wait(for: "the warning") { Files.text(of: daemon.logPath)?.contains("--user has no effect") == true }
       }
@@ -231,16 +231,16 @@ extension BatonTests {
 
     @Test("A daemon that begins while its predecessor ends waits for it")
     func successor() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let alpha = pair.alpha
         let command = [
           BatonTests.programs + "/batond", "--config", pair.configurationPath(on: alpha), "--runtime-directory",
           pair.runtime(of: alpha),
         ]
-        let successor = try pair.program(command, on: alpha)
+        let successor = try pair.startProgram(command, on: alpha)
         let predecessor = Int(try pair.agent(of: alpha))
         try pair.wait(for: "the successor's agent") { successor.family.count > 3 }
-        try pair.process(of: alpha).signal(SIGTERM)
+        try pair.daemon(on: alpha).signal(SIGTERM)
         try pair.wait(for: "the successor to serve") {
           pair.status(of: alpha)?.lease.map { $0.agent != predecessor } ?? false
         }

@@ -2,6 +2,7 @@
 
 import Base
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -11,7 +12,7 @@ extension BatonTests {
   struct DaemonMaintenanceTests {
     @Test("It hands over, survives a restart, and ends when told")
     func survivesRestart() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         let (status, output) = try pair.baton(alpha, "maintenance", "on")
         #expect(status == 0)
@@ -40,7 +41,7 @@ extension BatonTests {
 
     @Test("It ends by itself when a time was given, and not before")
     func endsByItself() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let begin = MonotonicClock.now
         let (status, output) = try pair.baton(pair.alpha, "maintenance", "on", "--for", "2s")
         #expect(status == 0 && output.contains("alpha is in maintenance until "), "\(output)")

@@ -1,5 +1,6 @@
 // Hosts that come up where they can hear no peer yet: what they take for silence must not cost the other one the group.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -9,16 +10,16 @@ extension BatonTests {
   struct DaemonMeetingTests {
     @Test("Without preemption a host that begins behind a closed switch port leaves the group where it is")
     func slowPort() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         var plan = DaemonPlan()
         plan.preempt = false
-        for host in pair.lab.hosts { try pair.write(plan, on: host) }
+        for host in pair.hosts { try pair.write(plan, on: host) }
         try pair.start(on: pair.beta)
         try pair.wait(for: "beta to be master") { pair.group(on: pair.beta)?.state == .master }
-        try pair.lab.inject(.pathCut(0))
+        try pair.inject(.pathCut(0))
         try pair.start(on: pair.alpha)
         try pair.wait(for: "alpha to be master, too") { pair.group(on: pair.alpha)?.state == .master }
-        try pair.lab.heal()
+        try pair.heal()
         try pair.waitUntilSettled(master: pair.beta)
         try pair.expectToLast("beta stays master") { pair.group(on: pair.beta)?.state == .master }
       }
@@ -26,8 +27,8 @@ extension BatonTests {
 
     @Test("A host takes nothing over before its own address is there", arguments: [false, true])
     func lateAddress(isV6: Bool) throws {
-      try DaemonPair.inLab { pair in
-        let own = isV6 ? ["fd00:77::1", "fd00:77::2"] : pair.lab.hosts.map { $0.addresses[0] }
+      try Cluster.inLab { pair in
+        let own = isV6 ? ["fd00:77::1", "fd00:77::2"] : pair.hosts.map { $0.addresses[0] }
         let entry = isV6 ? [own[0] + "/64", "dev", "eth0", "nodad"] : [own[0] + "/24", "dev", "eth0"]
         if isV6 {
           try pair.ip(pair.beta.namespace, "addr", "add", own[1] + "/64", "dev", "eth0", "nodad")
@@ -36,7 +37,7 @@ extension BatonTests {
         }
         var plan = DaemonPlan()
         plan.nodeAddresses = own.map { [$0] }
-        for host in pair.lab.hosts { try pair.write(plan, on: host) }
+        for host in pair.hosts { try pair.write(plan, on: host) }
         try pair.start(on: pair.beta)
         try pair.wait(for: "beta to be master") { pair.group(on: pair.beta)?.state == .master }
         try pair.start(on: pair.alpha)

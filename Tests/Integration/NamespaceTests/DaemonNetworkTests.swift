@@ -1,6 +1,7 @@
 // Networks other than the drill's: IPv6 throughout, and a second path that keeps the session when the first is cut.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -12,7 +13,7 @@ extension BatonTests {
 
     @Test("Peers and address may be IPv6", .enabled(if: access("/proc/net/if_inet6", F_OK) == 0, "needs IPv6"))
     func ipv6() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (alpha, beta, client) = (pair.alpha, pair.beta, pair.lab.clientNamespace)
         let addresses = ["fd00:77::1", "fd00:77::2"]
         for (namespace, address) in zip([alpha.namespace, beta.namespace, client], addresses + ["fd00:77::9"]) {
@@ -21,7 +22,7 @@ extension BatonTests {
         var plan = DaemonPlan()
         plan.nodeAddresses = addresses.map { [$0] }
         plan.virtualAddresses = [Self.virtual + "/64"]
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
@@ -48,7 +49,7 @@ extension BatonTests {
       var plan = DaemonPlan()
       (plan.interface, plan.preempt) = (interface, false)
       if interface == "lo" { plan.virtualAddresses = [Lab.virtualAddress + "/32"] }
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let client = pair.lab.clientNamespace
         func waitUntilKnown(at address: String) throws {
           try pair.wait(for: "the client to know \(address)") {
@@ -85,7 +86,7 @@ extension BatonTests {
 
     @Test("A foreign host that has the address is named; a peer never is")
     func foreignOwner() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let client = pair.lab.clientNamespace
         let mark = try pair.mark()
         try pair.ip(client, "addr", "add", Lab.virtualAddress + "/24", "dev", "eth0")
@@ -103,7 +104,7 @@ extension BatonTests {
 
     @Test("A copy of a host, with its own address, is named")
     func copiedHost() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (client, address) = (pair.lab.clientNamespace, pair.alpha.addresses[0])
         try pair.ip(client, "addr", "add", address + "/24", "dev", "eth0")
         let question = ["ping", "-c", "1", "-W", "1", "-I", address, "10.77.0.77"]
@@ -116,7 +117,7 @@ extension BatonTests {
     }
 
     /// An address that answers at once, brings no route for its prefix, and is no source of the host's own connections.
-    private func expectAddress(on holder: Host, notOn other: Host, _ pair: DaemonPair) throws {
+    private func expectAddress(on holder: Host, notOn other: Host, _ pair: Cluster<DaemonPlan>) throws {
       let line = try #require(pair.line(about: Self.virtual, on: holder))
       for word in ["\(Self.virtual)/128", "nodad", "noprefixroute", "deprecated"] {
         #expect(line.contains(word), "\(line)")
@@ -127,28 +128,28 @@ extension BatonTests {
 
     @Test("With one path cut the other keeps the session", arguments: [0, 1])
     func twoPaths(cut: Int) throws {
-      try DaemonPair.settled(paths: 2) { pair in
+      try Cluster.settled(paths: 2) { pair in
         let mark = try pair.mark()
-        try pair.lab.inject(.pathCut(cut))
+        try pair.inject(.pathCut(cut))
         try pair.wait(for: "path \(cut + 1) to be down on both hosts") {
-          pair.lab.hosts.allSatisfy { paths($0, pair)[cut] == .down }
+          pair.hosts.allSatisfy { paths($0, pair)[cut] == .down }
         }
         try pair.expectToLast("the hosts hear each other") {
-          pair.lab.hosts.allSatisfy { paths($0, pair)[1 - cut] != .down && pair.peer(of: $0)?.state != .dead }
+          pair.hosts.allSatisfy { paths($0, pair)[1 - cut] != .down && pair.peer(of: $0)?.state != .dead }
         }
         try pair.wait(for: "the other path to be up, and it alone") {
-          pair.lab.hosts.allSatisfy { paths($0, pair)[1 - cut] == .up && paths($0, pair)[cut] == .down }
+          pair.hosts.allSatisfy { paths($0, pair)[1 - cut] == .up && paths($0, pair)[cut] == .down }
         }
         pair.expectSameMaster(since: mark)
-        try pair.lab.heal()
+        try pair.heal()
         try pair.wait(for: "both paths to be up again") {
-          pair.lab.hosts.allSatisfy { paths($0, pair) == [.up, .up] }
+          pair.hosts.allSatisfy { paths($0, pair) == [.up, .up] }
         }
         pair.expectSameMaster(since: mark)
       }
     }
 
-    private func paths(_ host: Host, _ pair: DaemonPair) -> [PathReport.State] {
+    private func paths(_ host: Host, _ pair: Cluster<DaemonPlan>) -> [PathReport.State] {
       let states = pair.peer(of: host)?.paths.map(\.state) ?? []
       return states.count == 2 ? states : [.unknown, .unknown]
     }

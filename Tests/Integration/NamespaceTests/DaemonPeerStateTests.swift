@@ -1,6 +1,7 @@
 // What a real daemon shows of its peer.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -11,7 +12,7 @@ struct DaemonPeerStateTests {
   func troubles() throws {
     var plan = DaemonPlan()
     plan.hooks = "{ master: [/usr/bin/false] }"
-    try DaemonPair.settled(plan) { pair in
+    try Cluster.settled(plan) { pair in
       for (host, detail) in [(pair.alpha, ": exited with status 1"), (pair.beta, "")] {
         try pair.wait(for: "the failed hook to show on \(host.name)") {
           guard let group = pair.group(on: host), group.nodes.first?.failedHooks == ["master"] else { return false }
@@ -20,7 +21,7 @@ struct DaemonPeerStateTests {
       }
 
       try Files.write("cluster: [", to: pair.configurationPath(on: pair.alpha))
-      try pair.process(of: pair.alpha).signal(SIGHUP)
+      try pair.daemon(on: pair.alpha).signal(SIGHUP)
       try pair.wait(for: "beta to see the refusal") { pair.peer(of: pair.beta)?.fileRefused == true }
       plan.hooks = "{ master: [/usr/bin/true] }"
       try pair.write(plan, on: pair.alpha)
@@ -41,7 +42,7 @@ struct DaemonPeerStateTests {
 
   @Test("A peer that does not hear this node is named, also after it has restarted")
   func deafness() throws {
-    try DaemonPair.settled { pair in
+    try Cluster.settled { pair in
       #expect(pair.peer(of: pair.alpha)?.hearsUs == true)
       try pair.nft(
         pair.beta,

@@ -10,31 +10,31 @@ extension BatonTests {
   @Suite("Asked by the other node")
   struct DaemonPeerTests {
     /// Gives a settled pair to a test in which each host's service passes both hosts' probes.
-    private func settled(_ rule: String, _ body: (DaemonPair) throws -> Void) throws {
+    private func settled(_ rule: String, _ body: (Cluster<DaemonPlan>) throws -> Void) throws {
       var plan = DaemonPlan()
       plan.probes =
         "{ http: { http: \"http://127.0.0.1/health\", interval: 200ms, timeout: 200ms, fall: 2, peers: \(rule) } }"
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         try pair.startServices()
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
         try pair.waitUntilSettled(master: pair.alpha)
         try pair.wait(for: "each to find the other's service well") {
-          pair.lab.hosts.allSatisfy { words(on: $0, pair) == ["passed"] }
+          pair.hosts.allSatisfy { words(on: $0, pair) == ["passed"] }
         }
         try body(pair)
       }
     }
 
     /// What the other node finds of the service on a host.
-    private func words(on host: Host, _ pair: DaemonPair) -> [String]? {
+    private func words(on host: Host, _ pair: Cluster<DaemonPlan>) -> [String]? {
       pair.group(on: host)?.probes.first?.peers?.found.map(\.outcome)
     }
 
     /// Refuses connections to the service's port that arrive on an interface of a host.
-    private func refuse(over interface: String, on host: Host, _ pair: DaemonPair) throws {
+    private func refuse(over interface: String, on host: Host, _ pair: Cluster<DaemonPlan>) throws {
       try pair.nft(host, "add table inet wall_\(interface)")
       try pair.nft(host, "add chain inet wall_\(interface) in { type filter hook input priority -300; }")
       try pair.nft(
@@ -43,7 +43,7 @@ extension BatonTests {
       )
     }
 
-    private func allow(over interface: String, on host: Host, _ pair: DaemonPair) throws {
+    private func allow(over interface: String, on host: Host, _ pair: Cluster<DaemonPlan>) throws {
       try pair.nft(host, "delete table inet wall_\(interface)")
     }
 
@@ -119,7 +119,7 @@ extension BatonTests {
         try pair.wait(for: "beta to hold the group") { pair.group(on: beta)?.state == .master }
         var plan = DaemonPlan()
         plan.probes = "{ http: { http: \"http://127.0.0.1/health\", interval: 200ms, timeout: 200ms, fall: 2 } }"
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.reload(host)
         }

@@ -8,7 +8,7 @@ import Testing
 extension BatonTests {
   @Suite("Blocked heartbeats")
   struct DaemonPingTests {
-    private func expectBlocked(_ pair: DaemonPair) throws {
+    private func expectBlocked(_ pair: Cluster<DaemonPlan>) throws {
       try pair.wait(for: "beta to say that heartbeats are blocked") {
         pair.group(on: pair.beta)?.heartbeatsBlocked == true
       }
@@ -25,25 +25,25 @@ extension BatonTests {
       plan.pingsVIP = true
       if kind == "IPv6" { plan.virtualAddresses = ["fd00:77::100/64"] }
       if kind == "virtual MAC" { plan.virtualRouter = 51 }
-      try DaemonPair.settled(plan) { pair in
-        try pair.lab.inject(.heartbeatsBlocked)
+      try Cluster.settled(plan) { pair in
+        try pair.inject(.heartbeatsBlocked)
         try expectBlocked(pair)
         #expect(pair.events(of: pair.beta).has("blocked", ["node": "alpha"]))
         #expect(pair.group(on: pair.beta)?.warnings.contains(GroupReport.blockedHeartbeats(of: "alpha")) == true)
-        try pair.lab.inject(.powerOff(pair.alpha))
+        try pair.inject(.powerOff(pair.alpha))
         try pair.wait(for: "beta to take over") { pair.group(on: pair.beta)?.state == .master }
       }
     }
 
     @Test("Six groups stay within a firewall's limit of five echoes a second")
     func rateLimit() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         var plan = DaemonPlan()
         plan.pingsVIP = true
         let more = (1...5).map {
           "  web\($0): { virtual-addresses: [10.77.0.11\($0)/24 on eth0], priority: { alpha: 200, beta: 100 } }\n"
         }
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try Files.write(
             plan.text(for: host, in: pair.lab) + "\n" + more.joined(),
             to: pair.configurationPath(on: host)
@@ -53,7 +53,7 @@ extension BatonTests {
         let groups = { pair.status(of: pair.beta)?.groups ?? [] }
         try pair.wait(for: "alpha to serve all groups") { groups().count { $0.master == pair.alpha.name } == 6 }
         try filterEchoes("limit rate over 5/second counter drop", on: pair.alpha, pair)
-        try pair.lab.inject(.heartbeatsBlocked)
+        try pair.inject(.heartbeatsBlocked)
         try pair.wait(for: "beta to find all groups served") { groups().count { $0.heartbeatsBlocked == true } == 6 }
         try pair.expectToLast("beta stays backup", for: .seconds(2)) { groups().allSatisfy { $0.state == .backup } }
         let limit = pair.ruleset(of: pair.alpha).split(separator: "\n").first { $0.contains("limit rate") }
@@ -63,11 +63,11 @@ extension BatonTests {
 
     @Test("Diagnose names a peer that answers no ping, for as long as that lasts")
     func droppedEchoes() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         var plan = DaemonPlan()
         plan.pingsVIP = true
         try filterEchoes("drop", on: pair.alpha, pair)
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
@@ -80,7 +80,7 @@ extension BatonTests {
       }
     }
 
-    private func filterEchoes(_ verdict: String, on host: Host, _ pair: DaemonPair) throws {
+    private func filterEchoes(_ verdict: String, on host: Host, _ pair: Cluster<DaemonPlan>) throws {
       _ = try pair.nft(
         host,
         "add table inet echoes; add chain inet echoes input { type filter hook input priority 0; }; "
@@ -90,10 +90,10 @@ extension BatonTests {
 
     @Test("A node with another cluster name finds the master whose heartbeats take another link")
     func misspelt() throws {
-      try DaemonPair.inLab(paths: 2) { pair in
+      try Cluster.inLab(paths: 2) { pair in
         var plan = DaemonPlan()
         plan.pingsVIP = true
-        plan.nodeAddresses = pair.lab.hosts.map { [$0.addresses[1]] }
+        plan.nodeAddresses = pair.hosts.map { [$0.addresses[1]] }
         try pair.write(plan, on: pair.alpha)
         try pair.start(on: pair.alpha)
         try pair.wait(for: "alpha to serve") { pair.has(Lab.virtualAddress, pair.alpha) }

@@ -1,9 +1,12 @@
 // A configuration file as a test sees it: one value, of which a test changes what it is about, and its text.
 
+import Drill
 import Testbed
 
 /// What the daemons of a pair are configured with.
-struct DaemonPlan {
+struct DaemonPlan: BatonSetup {
+  typealias Net = Lab
+
   /// Long enough that a busy machine does not make a living daemon look dead.
   static let interval = "300ms"
 
@@ -47,6 +50,8 @@ struct DaemonPlan {
   var services: String?
 
   private static func quoted(_ texts: [String]) -> String { texts.map { "\"\($0)\"" }.joined(separator: ", ") }
+
+  func isWitness(_ host: Host, in lab: Lab) -> Bool { false }
 
   /// The file for one host; a relative `key-file` is looked for besides it.
   func text(for host: Host, in lab: Lab) -> String {

@@ -1,6 +1,7 @@
 // Two daemons with a provider that is a shell script, and a cloud that is a file.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -9,7 +10,7 @@ import Testing
 private struct FileCloud {
   let directory: String
 
-  init(for pair: DaemonPair) throws {
+  init(for pair: Cluster<DaemonPlan>) throws {
     directory = pair.alpha.directory
     let script: String = """
       cd "$1" || exit 1
@@ -37,8 +38,8 @@ private struct FileCloud {
 extension BatonTests {
   @Suite("Daemons with a provider")
   struct DaemonProviderTests {
-    private func start(_ pair: DaemonPair, _ plan: DaemonPlan, _ cloud: FileCloud) throws {
-      for host in pair.lab.hosts {
+    private func start(_ pair: Cluster<DaemonPlan>, _ plan: DaemonPlan, _ cloud: FileCloud) throws {
+      for host in pair.hosts {
         try pair.write(plan, on: host)
         try pair.start(on: host)
       }
@@ -49,15 +50,15 @@ extension BatonTests {
 
     @Test("The winner of a split brain repairs the cloud, and a lost group ends the request")
     func splitBrain() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let cloud = try FileCloud(for: pair)
         var plan = DaemonPlan()
         (plan.provider, plan.pingsVIP) = (cloud.provider(", interval: 1h"), true)
         try start(pair, plan, cloud)
         #expect(cloud["addresses"] == Lab.virtualAddress + "\n")
-        try pair.lab.inject(.pathCut(0))
+        try pair.inject(.pathCut(0))
         try pair.wait(for: "beta to take the address") { cloud["holder"] == pair.beta.name }
-        try pair.lab.heal()
+        try pair.heal()
         try pair.waitUntilSettled(master: pair.alpha)
         try pair.wait(for: "the repair") {
           cloud["holder"] == pair.alpha.name
@@ -76,7 +77,7 @@ extension BatonTests {
 
     @Test("Maintenance waits for the standby's credentials, and then for the cloud")
     func maintenance() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let cloud = try FileCloud(for: pair)
         var plan = DaemonPlan()
         plan.provider = cloud.provider(", timeout: 2s")
@@ -98,12 +99,12 @@ extension BatonTests {
 
     @Test("A group without a local address reports bad credentials, outlasts the API and a reload, and fails over")
     func withoutLocalAddress() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let cloud = try FileCloud(for: pair)
         var plan = DaemonPlan()
         (plan.virtualAddresses, plan.provider) = ([], cloud.provider(", interval: 200ms, addresses: 203.0.113.7"))
         try start(pair, plan, cloud)
-        let mark: DaemonPair.Mark = try pair.mark()
+        let mark: ClusterMark = try pair.mark()
         try cloud.set("denied-" + pair.beta.name)
         try pair.wait(for: "alpha to hear of beta's credentials") {
           pair.group(on: pair.alpha)?.nodes.last?.providerFails == true

@@ -1,5 +1,6 @@
 // The flight recorder of a real pair: what is kept leads to the same decisions again.
 
+import Drill
 import Glibc
 import Recording
 import Testbed
@@ -14,11 +15,11 @@ extension BatonTests {
 
     @Test("A recording ends where the node stood, and a killed agent leaves one")
     func recording() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         #expect(try pair.baton(alpha, "handover", "web").status == 0)
         try pair.waitUntilSettled(master: beta)
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           let (status, output) = try pair.baton(host, "record")
           #expect(status == 0, "\(output)")
           var handovers = 0

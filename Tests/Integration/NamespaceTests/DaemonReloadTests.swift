@@ -1,6 +1,7 @@
 // SIGHUP: a new file comes into force as a whole and moves nothing, or is refused as a whole and changes nothing.
 
 import Base
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -14,7 +15,7 @@ extension BatonTests {
 
     @Test("Priorities, probes, interval and addresses change without a change of master")
     func applies() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         try pair.startServices()
         let mark = try pair.mark()
 
@@ -27,9 +28,9 @@ extension BatonTests {
         try pair.wait(for: "the second address on the master") { pair.has(Self.second, pair.alpha) }
         try pair.wait(for: "the probe to pass on both hosts") {
           // A probe that is new is believed until it has spoken: only its latency shows that it has.
-          pair.lab.hosts.allSatisfy { pair.group(on: $0)?.probes.first?.latencyMicroseconds != nil }
+          pair.hosts.allSatisfy { pair.group(on: $0)?.probes.first?.latencyMicroseconds != nil }
         }
-        for (host, priority) in zip(pair.lab.hosts, plan.priorities) {
+        for (host, priority) in zip(pair.hosts, plan.priorities) {
           let status = try #require(pair.status(of: host))
           #expect(status.intervalMilliseconds == 200)
           #expect(status.groups.first?.priority == priority)
@@ -55,7 +56,7 @@ extension BatonTests {
     func longerInterval() throws {
       var slow = DaemonPlan()
       slow.interval = "2s"
-      try DaemonPair.settled(slow) { pair in
+      try Cluster.settled(slow) { pair in
         try pair.write(DaemonPlan(), on: pair.beta)
         try pair.end(pair.beta, by: SIGTERM)
         try pair.ip(pair.alpha.namespace, "link", "set", "eth0", "down")
@@ -67,19 +68,19 @@ extension BatonTests {
     }
 
     /// On one host after the other, as an operator does it: for a while their files differ.
-    private func reload(_ pair: DaemonPair, _ plan: DaemonPlan) throws {
-      for host in pair.lab.hosts {
+    private func reload(_ pair: Cluster<DaemonPlan>, _ plan: DaemonPlan) throws {
+      for host in pair.hosts {
         try pair.write(plan, on: host)
         try pair.reload(host)
       }
       try pair.wait(for: "both hosts to agree on the file") {
-        pair.lab.hosts.allSatisfy { pair.peer(of: $0)?.configurationMatches == true }
+        pair.hosts.allSatisfy { pair.peer(of: $0)?.configurationMatches == true }
       }
     }
 
     @Test("A bad file is refused with the place of its mistake, and the old one goes on")
     func badFile() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let mark = try pair.mark()
         var plan = DaemonPlan()
         plan.interval = "soon"
@@ -105,7 +106,7 @@ extension BatonTests {
 
     @Test("A file that everybody may write is refused: by a running daemon, which goes on, and by one that starts")
     func openFile() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let mark = try pair.mark()
         let path = pair.configurationPath(on: pair.alpha)
         #expect(chmod(path, 0o666) == 0)
@@ -121,7 +122,7 @@ extension BatonTests {
 
     @Test("A change that needs a restart is refused with its reason")
     func needsRestart() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let mark = try pair.mark()
         var plan = DaemonPlan()
         plan.realtime = true
@@ -139,9 +140,9 @@ extension BatonTests {
     }
 
     /// Has alpha look at a file that it should refuse.
-    private func refuse(_ pair: DaemonPair, _ plan: DaemonPlan, saying words: String) throws {
+    private func refuse(_ pair: Cluster<DaemonPlan>, _ plan: DaemonPlan, saying words: String) throws {
       try pair.write(plan, on: pair.alpha)
-      try pair.process(of: pair.alpha).signal(SIGHUP)
+      try pair.daemon(on: pair.alpha).signal(SIGHUP)
       try pair.wait(for: "the log to say: \(words)") { pair.log(of: pair.alpha).contains(words) }
       try pair.exchange(4)
       #expect(try pair.journal(of: pair.alpha).allSatisfy { $0.kind != "configuration" })
@@ -149,9 +150,9 @@ extension BatonTests {
 
     @Test("Keys are rotated on one host after the other, and no heartbeat is refused")
     func keyRotation() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (old, new) = (DaemonKey(id: 1), DaemonKey(id: 2))
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(DaemonPlan(), on: host)
           try pair.write(keys: [old], on: host)
           try pair.start(on: host)
@@ -159,11 +160,11 @@ extension BatonTests {
         try pair.waitUntilSettled(master: pair.alpha)
         let mark = try pair.mark()
         for keys in [[old, new], [new, old], [new]] {
-          for host in pair.lab.hosts {
+          for host in pair.hosts {
             try pair.write(keys: keys, on: host)
             try pair.reload(host)
             try pair.exchange(3)
-            #expect(pair.lab.hosts.map { refusals($0, pair) } == [0, 0])
+            #expect(pair.hosts.map { refusals($0, pair) } == [0, 0])
           }
         }
         pair.expectSameMaster(since: mark)
@@ -172,13 +173,13 @@ extension BatonTests {
         try pair.write(keys: [DaemonKey(id: 3)], on: pair.beta)
         try pair.reload(pair.beta)
         try pair.wait(for: "alpha and beta to refuse each other") {
-          pair.lab.hosts.allSatisfy { refusals($0, pair) > 0 }
+          pair.hosts.allSatisfy { refusals($0, pair) > 0 }
         }
       }
     }
 
     /// How many heartbeats a host has refused on account of their keys.
-    private func refusals(_ host: Host, _ pair: DaemonPair) -> UInt64 {
+    private func refusals(_ host: Host, _ pair: Cluster<DaemonPlan>) -> UInt64 {
       let rejected = pair.status(of: host)?.rejectedDatagrams ?? [:]
       return rejected["badMAC", default: 0] + rejected["unknownKey", default: 0]
     }

@@ -16,7 +16,7 @@ extension BatonTests {
 
     @Test("An address that somebody deletes is put back without a change of master")
     func foreignDeletion() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let mark = try pair.mark()
         for round in 1...3 {
           try pair.ip(pair.alpha.namespace, "addr", "del", Self.address + "/32", "dev", "eth0")
@@ -41,15 +41,15 @@ extension BatonTests {
       // Up to a hundred addresses would expire by themselves within 3 s, before a slow machine has started both daemons.
       plan.virtualAddresses += (1...100).map { "10.78.0.\($0)/24" } + [Self.dropped + "/24"]
       plan.preempt = false
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         try pair.ip(alpha.namespace, "addr", "add", Self.foreign + "/24", "dev", "eth0")
-        for host in pair.lab.hosts { try pair.end(host, by: SIGKILL) }
+        for host in pair.hosts { try pair.end(host, by: SIGKILL) }
         #expect(pair.has(Self.address, alpha) && pair.has(Self.dropped, alpha))
 
         // Meanwhile one of the addresses is not configured any more.
         plan.virtualAddresses.removeLast()
-        for host in pair.lab.hosts { try pair.write(plan, on: host) }
+        for host in pair.hosts { try pair.write(plan, on: host) }
         try pair.start(on: beta)
         try pair.wait(for: "beta to take over") {
           pair.group(on: beta)?.state == .master && pair.has(Self.address, beta)

@@ -26,7 +26,7 @@ extension BatonTests {
     }
 
     /// What a host has with Baton's tag.
-    private func routing(_ pair: DaemonPair, _ host: Host) throws -> [String] {
+    private func routing(_ pair: Cluster<DaemonPlan>, _ host: Host) throws -> [String] {
       let tables = try [
         pair.ip(host.namespace, "-4", "route", "show", "table", "all"),
         pair.ip(host.namespace, "-6", "route", "show", "table", "all"), pair.ip(host.namespace, "rule"),
@@ -37,7 +37,7 @@ extension BatonTests {
 
     private func expect(
       _ expected: [String],
-      _ pair: DaemonPair,
+      _ pair: Cluster<DaemonPlan>,
       on host: Host,
       sourceLocation: SourceLocation = #_sourceLocation
     ) throws {
@@ -52,7 +52,7 @@ extension BatonTests {
     func otherInterface() throws {
       var plan = DaemonPlan()
       plan.routes = ["10.90.0.0/16 dev side0"]
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let alpha = pair.alpha
         _ = try pair.ip(alpha.namespace, "link", "add", "side0", "type", "veth", "peer", "name", "side1")
         _ = try pair.ip(alpha.namespace, "link", "set", "side1", "up")
@@ -68,7 +68,7 @@ extension BatonTests {
 
     @Test("They are where the addresses are, through handovers, deaths and an orderly end")
     func moves() throws {
-      try DaemonPair.settled(Self.plan) { pair in
+      try Cluster.settled(Self.plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         #expect(try routing(pair, alpha) == Self.all && routing(pair, beta) == [])
         #expect(pair.group(on: alpha)?.warnings == [])
@@ -89,7 +89,7 @@ extension BatonTests {
         #expect(try routing(pair, beta) == [])
 
         // Without a guardian for a moment nothing changes.
-        try pair.process(of: alpha).kill(.guardian)
+        try pair.daemon(on: alpha).kill(.guardian)
         try pair.expectToLast("its routes stay") { (try? routing(pair, alpha)) == Self.all }
 
         try pair.end(alpha, by: SIGTERM)
@@ -101,7 +101,7 @@ extension BatonTests {
     func leftovers() throws {
       var plan = Self.plan
       plan.preempt = false
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         try pair.ip(alpha.namespace, "route", "add", "10.9.0.0/16", "via", "10.77.0.9", "proto", "66")
         try pair.end(alpha, by: SIGKILL)
@@ -109,7 +109,7 @@ extension BatonTests {
         try expect(Self.all, pair, on: beta)
         // Meanwhile some of it is not configured any more.
         plan.routes.removeLast()
-        for host in pair.lab.hosts { try pair.write(plan, on: host) }
+        for host in pair.hosts { try pair.write(plan, on: host) }
         try pair.start(on: alpha)
         // Another cluster's, for example.
         try expect(["10.9.0.0/16 via 10.77.0.9 dev eth0 proto 66"], pair, on: alpha)
@@ -119,7 +119,7 @@ extension BatonTests {
 
     @Test("What somebody removes is put back, and so is what an interface takes along")
     func repair() throws {
-      try DaemonPair.settled(Self.plan) { pair in
+      try Cluster.settled(Self.plan) { pair in
         let alpha = pair.alpha
         let mark = try pair.mark()
         try pair.ip(alpha.namespace, "route", "flush", "table", "100")
@@ -142,11 +142,11 @@ extension BatonTests {
     @Test("A reload adds, changes and removes them in place")
     func reload() throws {
       var plan = DaemonPlan()
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let mark = try pair.mark()
         for routes in [["10.1.0.0/16 via 10.77.0.9"], ["10.1.0.0/16 via 10.77.0.2", "10.2.0.0/16 dev eth0"], []] {
           plan.routes = routes
-          for host in pair.lab.hosts {
+          for host in pair.hosts {
             try pair.write(plan, on: host)
             try pair.reload(host)
           }
@@ -164,12 +164,12 @@ extension BatonTests {
     func refusal() throws {
       var plan = DaemonPlan()
       plan.routes = ["10.1.0.0/16 via 10.99.0.1", "10.2.0.0/16 via 10.77.0.9", "10.3.0.0/16 via 10.77.0.9"]
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         try pair.ip(alpha.namespace, "route", "add", "10.2.0.0/16", "via", "10.77.0.2")
         #expect(try pair.write(plan, on: alpha) == ())
         #expect(try pair.check(on: alpha).output.contains("the router `10.99.0.1` is in no network of this host"))
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }

@@ -1,5 +1,6 @@
 // `baton status --watch` on a terminal: in place, at any size, and gone without a trace.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -34,7 +35,7 @@ extension BatonTests {
 
     @Test("It fits a small and a large terminal, follows a failover, and leaves no trace")
     func screen() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let terminal = try Terminal(columns: 60, rows: 8)
         defer { terminal.close() }
         let command = [

@@ -1,6 +1,7 @@
 // What a service manager and the scheduler see of the daemon: sd_notify(3), and real-time threads.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -10,7 +11,7 @@ extension BatonTests {
   struct DaemonServiceTests {
     @Test("The service manager hears of readiness, status, life, reload and end")
     func notification() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         try pair.write(DaemonPlan(), on: alpha)
         let manager = try ManagerSocket(path: alpha.directory + "/notify")
@@ -28,7 +29,7 @@ extension BatonTests {
         }
 
         manager.forget()
-        try pair.process(of: alpha).signal(SIGHUP)
+        try pair.daemon(on: alpha).signal(SIGHUP)
         try pair.wait(for: "RELOADING=1, then READY=1") {
           manager.heard.filter { !$0.hasPrefix("WATCHDOG") && !$0.hasPrefix("MONOTONIC_USEC=") }
             == ["RELOADING=1", "READY=1"]
@@ -43,7 +44,7 @@ extension BatonTests {
 
     @Test("A host that gets its name late is waited for, and says so once")
     func lateName() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         let named = DaemonPlan().text(for: alpha, in: pair.lab)
         let text = named.replacing("node: alpha\n", with: "")
@@ -67,7 +68,7 @@ extension BatonTests {
         // The host's own start is not held up, and it can be stopped.
         try start()
         #expect(manager.heard.contains("READY=1"))
-        try pair.process(of: alpha).signal(SIGHUP)
+        try pair.daemon(on: alpha).signal(SIGHUP)
         try pair.wait(for: "RELOADING=1, then READY=1") {
           manager.heard.drop { $0 != "RELOADING=1" }.contains("READY=1")
         }
@@ -78,7 +79,7 @@ extension BatonTests {
         try start()
         try pair.wait(for: "the watchdog to be fed") { manager.heard.contains("WATCHDOG=1") }
         _ = try Tool.run([
-          "nsenter", "--target", "\(try pair.process(of: alpha).pid)", "--uts", "sh", "-c",
+          "nsenter", "--target", "\(try pair.daemon(on: alpha).pid)", "--uts", "sh", "-c",
           "echo alpha.example.org > /proc/sys/kernel/hostname",
         ])
         try pair.wait(for: "alpha to be master") { pair.group(on: alpha)?.state == .master }
@@ -106,7 +107,7 @@ extension BatonTests {
 
     @Test("A daemon that cannot open files any more keeps its group, and says what it lacks")
     func shortageOfFiles() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         var plan = DaemonPlan()
         plan.probes = #"{ port: { tcp: "127.0.0.1:80", interval: 100ms, timeout: 100ms } }"#
@@ -116,7 +117,7 @@ extension BatonTests {
         try pair.wait(for: "alpha to be master") { pair.group(on: alpha)?.state == .master }
 
         // Each attempt needs a new socket in the prober, and with this limit there is none.
-        let prober = try #require(try pair.process(of: alpha).family.first { $0.name == "baton-prober" })
+        let prober = try #require(try pair.daemon(on: alpha).family.first { $0.name == "baton-prober" })
         let processes = [prober.pid, try pair.agent(of: alpha)]
         let mark = try pair.lastEvent(of: alpha)
         for pid in processes { try Self.limitFiles(of: pid, to: 3) }
@@ -130,7 +131,7 @@ extension BatonTests {
 
     @Test("Asked to be real-time, it is, and says so", .enabled(if: Scheduling.isRealtimePermitted, "needs SCHED_FIFO"))
     func realtime() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         var plan = DaemonPlan()
         plan.realtime = true
@@ -144,14 +145,14 @@ extension BatonTests {
         #expect(raised.count == 2 && threads.count > 4, "\(threads)")
         #expect(raised.allSatisfy { $0.priority == 40 })
         #expect(raised.contains { $0.name.hasPrefix("NIO-") }, "\(threads)")
-        let guardian = Scheduling.threads(of: try pair.process(of: alpha).pid)
+        let guardian = Scheduling.threads(of: try pair.daemon(on: alpha).pid)
         #expect(!guardian.isEmpty && guardian.allSatisfy { $0.policy == UInt32(SCHED_FIFO) }, "\(guardian)")
       }
     }
 
     @Test("Asked to be real-time without the right, it serves all the same, and says so")
     func realtimeRefused() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         var plan = DaemonPlan()
         plan.realtime = true
@@ -165,7 +166,7 @@ extension BatonTests {
 
     @Test("Not asked to be real-time, no thread is")
     func ordinary() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         try pair.write(DaemonPlan(), on: pair.alpha)
         try pair.start(on: pair.alpha)
         try pair.wait(for: "alpha to be master") { pair.group(on: pair.alpha)?.state == .master }

@@ -11,7 +11,7 @@ extension BatonTests {
   struct DaemonVerdictTests {
     @Test("A reload names its changes, and an interface that does not exist")
     func changes() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let beta = pair.beta
         var plan = DaemonPlan()
         plan.virtualAddresses += ["10.78.0.5/24 on v9"]
@@ -28,7 +28,7 @@ extension BatonTests {
 
     @Test("A refused file fails the command, and is shown until it is put right")
     func refusal() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         let (alpha, mark) = (pair.alpha, try pair.mark())
         #expect(try pair.baton(alpha, "reload") == (0, "configuration reloaded\n  nothing changed\n"))
         var plan = DaemonPlan()
@@ -60,14 +60,14 @@ extension BatonTests {
 
     @Test("A change is noticed without a reload, and a check does not apply it")
     func unreloaded() throws {
-      try DaemonPair.settled { pair in
+      try Cluster.settled { pair in
         var plan = DaemonPlan()
         plan.priorities = [200, 90]
         try pair.write(plan, on: pair.beta)
         try pair.write(keys: [DaemonKey(id: 2)], on: pair.alpha)
         let changed: [String] = [pair.alpha.directory + "/key", pair.configurationPath(on: pair.beta)]
         try pair.wait(for: "both to notice") {
-          pair.lab.hosts.map { pair.status(of: $0)?.unappliedFile } == changed.map { UnappliedFile(changed: $0) }
+          pair.hosts.map { pair.status(of: $0)?.unappliedFile } == changed.map { UnappliedFile(changed: $0) }
         }
         #expect(try pair.baton(pair.beta, "reload", "--check").status == 1)
         #expect(pair.group(on: pair.beta)?.priority == 100)
@@ -78,7 +78,7 @@ extension BatonTests {
 
     @Test("A witness without privileges reloads one cluster or all, from files that only root can read")
     func witness() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (files, runtime) = (pair.alpha.directory + "/witness", pair.runtime(of: pair.alpha))
         let write: (String, String, Int) throws -> Void = { file, cluster, priority in
           try Files.write(
@@ -95,7 +95,7 @@ extension BatonTests {
         // The witness's user must get through the workspace to its runtime directory.
         try #require(chmod(pair.alpha.directory + "/../..", 0o711) == 0)
         let command: [String] = ["--witness", files, "--runtime-directory", runtime, "--user", "nobody"]
-        let process: ChildProcess = try pair.program([BatonTests.programs + "/batond"] + command, on: pair.alpha)
+        let process: ChildProcess = try pair.startProgram([BatonTests.programs + "/batond"] + command, on: pair.alpha)
         defer { process.signal(SIGTERM) }
         try pair.wait(for: "the witness") { (try? client("shop").status().groups.first?.state) == .witness }
         let before: StatusReport = try client("shop").status()
@@ -121,7 +121,7 @@ extension BatonTests {
 
     @Test("A witness starts with a control group that it cannot use, and warns", arguments: ["4", "no-such-group"])
     func witnessWithControlGroup(group: String) throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (files, runtime) = (pair.alpha.directory + "/witness", pair.runtime(of: pair.alpha))
         let text = Self.file("shop", priority: 100, in: pair.lab) + "\ncontrol: { group: \"\(group)\" }\n"
         try Files.makeDirectory(files)
@@ -129,7 +129,7 @@ extension BatonTests {
         try Files.write(text, to: files + "/shop.yaml", mode: 0o600)
         try #require(chmod(pair.alpha.directory + "/../..", 0o711) == 0)
         let command = ["--witness", files, "--runtime-directory", runtime, "--user", "nobody"]
-        let process = try pair.program([BatonTests.programs + "/batond"] + command, on: pair.alpha)
+        let process = try pair.startProgram([BatonTests.programs + "/batond"] + command, on: pair.alpha)
         defer { process.signal(SIGTERM) }
         let client = ControlClient(path: ControlSocket.path(in: runtime + "/shop"))
         try pair.wait(for: "the witness") { (try? client.status().groups.first?.state) == .witness }

@@ -17,7 +17,7 @@ extension BatonTests {
       return plan
     }
 
-    private func interfaces(_ pair: DaemonPair, _ host: Host) -> [String] {
+    private func interfaces(_ pair: Cluster<DaemonPlan>, _ host: Host) -> [String] {
       let lines = (try? pair.ip(host.namespace, "-o", "link", "show", "type", "macvlan")) ?? ""
       return lines.split(separator: "\n").map { line in
         String(line.split(separator: " ").dropFirst().first?.prefix { $0 != "@" } ?? "")
@@ -25,19 +25,19 @@ extension BatonTests {
     }
 
     /// The port of the switch behind which it last heard the MAC address.
-    private func port(_ pair: DaemonPair) -> String? {
+    private func port(_ pair: Cluster<DaemonPlan>) -> String? {
       let command = ["ip", "netns", "exec", pair.lab.networkSwitch.namespace, "bridge", "fdb", "show"]
       let line = (try? Tool.run(command))?.split(separator: "\n").first { $0.hasPrefix(Self.mac) }
       return line?.split(separator: " ").dropFirst(2).first.map(String.init)
     }
 
-    private func isReached(_ pair: DaemonPair) -> Bool {
+    private func isReached(_ pair: Cluster<DaemonPlan>) -> Bool {
       let ping = ["ip", "netns", "exec", pair.lab.clientNamespace, "ping", "-c", "1", "-W", "1", Lab.virtualAddress]
       return (try? Tool.run(ping)) != nil
     }
 
     private func expect(
-      _ pair: DaemonPair,
+      _ pair: Cluster<DaemonPlan>,
       on host: Host,
       sourceLocation: SourceLocation = #_sourceLocation
     ) throws {
@@ -50,7 +50,7 @@ extension BatonTests {
 
     @Test("The client's entry stays right without a word to the client, and no other host has the interface")
     func moves() throws {
-      try DaemonPair.settled(Self.plan) { pair in
+      try Cluster.settled(Self.plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         #expect(isReached(pair))
         let entry = { try pair.ip(pair.lab.clientNamespace, "neigh", "show", Lab.virtualAddress) }
@@ -103,7 +103,7 @@ extension BatonTests {
     func silence() throws {
       var plan = Self.plan
       plan.preempt = false
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         try pair.end(alpha, by: SIGKILL)
         try pair.wait(for: "beta to take over") { pair.group(on: beta)?.state == .master && isReached(pair) }
@@ -126,7 +126,7 @@ extension BatonTests {
 
     @Test("Whatever somebody does to the interface, the address stays or moves, and is reached")
     func repair() throws {
-      try DaemonPair.settled(Self.plan) { pair in
+      try Cluster.settled(Self.plan) { pair in
         let alpha = pair.alpha
         for change in [["set", "vmac0", "down"], ["set", "vmac0", "address", "02:00:00:00:00:09"], ["del", "vmac0"]] {
           try Tool.run(["ip", "-n", alpha.namespace, "link"] + change)
@@ -148,12 +148,12 @@ extension BatonTests {
     @Test("A reload gives it to addresses that are served, and takes it back")
     func reload() throws {
       var plan = DaemonPlan()
-      try DaemonPair.settled(plan) { pair in
+      try Cluster.settled(plan) { pair in
         let mark = try pair.mark()
         let entry = { (try? pair.ip(pair.lab.clientNamespace, "neigh", "show", Lab.virtualAddress)) ?? "" }
         for router in [51, nil] {
           plan.virtualRouter = router
-          for host in pair.lab.hosts {
+          for host in pair.hosts {
             try pair.write(plan, on: host)
             try pair.reload(host)
           }

@@ -1,5 +1,6 @@
 // What baton-web says of a real pair, when the master's agent is killed.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -9,10 +10,10 @@ extension BatonTests {
   struct WebTests {
     @Test("A dead master is no master two seconds later, on the page and for load balancers")
     func deadMaster() throws {
-      try DaemonPair.settled { pair in
-        let servers = try pair.lab.hosts.map { host in
+      try Cluster.settled { pair in
+        let servers = try pair.hosts.map { host in
           // By a directory in its arguments it would be taken for a part of the daemon, and be killed with it.
-          try pair.program(
+          try pair.startProgram(
             ["env", "BATON_RUNTIME_DIRECTORY=" + pair.runtime(of: host), BatonTests.programs + "/baton-web"],
             on: host
           )

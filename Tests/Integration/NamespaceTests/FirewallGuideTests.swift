@@ -22,13 +22,13 @@ struct FirewallGuideTests {
   @Test("They survive a move there and back, and then a power-off")
   func powerOff() throws {
     try Firewall.inLab { firewall in
-      let pair: DaemonPair = firewall.pair
+      let pair: Cluster<DaemonPlan> = firewall.pair
       for (master, backup) in [(pair.beta, pair.alpha), (pair.alpha, pair.beta)] {
         try firewall.handOver(to: master)
         try firewall.expectTraffic()
         try firewall.waitForReplicas(on: backup)
       }
-      try pair.lab.inject(.powerOff(pair.alpha))
+      try pair.inject(.powerOff(pair.alpha))
       try pair.wait(for: "beta to take over") { pair.group(on: pair.beta)?.state == .master }
       try firewall.expectTraffic()
     }
@@ -56,7 +56,7 @@ struct FirewallGuideTests {
 
 /// A pair that is set up as the guide says, with a busy connection through it from each side.
 private struct Firewall {
-  let pair: DaemonPair
+  let pair: Cluster<DaemonPlan>
   private(set) var conntrackds: [ChildProcess] = []
   /// Both ends of both connections, the servers first.
   private var ends: [ChildProcess] = []
@@ -84,9 +84,9 @@ private struct Firewall {
     """
 
   static func inLab(commitsEarly: Bool = true, _ body: (Firewall) throws -> Void) throws {
-    try DaemonPair.inLab(paths: 2) { pair in
+    try Cluster.inLab(paths: 2) { pair in
       var firewall = Firewall(pair: pair)
-      for host in pair.lab.hosts { try firewall.setUp(host, commitsEarly: commitsEarly) }
+      for host in pair.hosts { try firewall.setUp(host, commitsEarly: commitsEarly) }
       try pair.start(on: pair.alpha)
       try pair.wait(for: "alpha to be master") { pair.group(on: pair.alpha)?.state == .master }
       try pair.start(on: pair.beta)
@@ -130,7 +130,7 @@ private struct Firewall {
     let guide: String = try #require(Files.text(of: Self.root + "/Docs/Guide/Hooks.md"))
     let blocks: [Substring] = guide.split(separator: "```").enumerated().filter { $0.offset % 2 == 1 }.map(\.element)
     let block: Substring = try #require(blocks.first { $0.contains(words) }, "the guide has no \(words)")
-    let peer: Host = pair.lab.hosts[1 - host.number]
+    let peer: Host = pair.hosts[1 - host.number]
     let replacements: [(String, String)] = [
       ("10.1.0.254", Lab.virtualAddress), ("10.2.0.254", Self.outerAddress), ("10.1.0.", "10.77.0."),
       ("192.0.2.11", host.addresses[0]), ("192.0.2.12", peer.addresses[0]),
@@ -148,7 +148,7 @@ private struct Firewall {
     try Tool.run(inHost + ["nft", "-f", "-"], input: try block(with: "table ip nat", for: host))
     try Tool.run(["install", "-m", "755", Self.root + "/etc/examples/conntrackd-hook", host.directory])
     try Files.write(try block(with: "Mode FTFW", for: host), to: host.directory + "/conntrackd.conf")
-    conntrackds.append(try pair.program(conntrackd(on: host), on: host))
+    conntrackds.append(try pair.startProgram(conntrackd(on: host), on: host))
     try pair.wait(for: "conntrackd on \(host.name)") { (try? Tool.run(conntrackd(on: host) + ["-s"])) != nil }
     let head: Substring = DaemonPlan().text(for: host, in: pair.lab).split(separator: "groups:")[0]
     var group: String = try block(with: "gateway:", for: host)

@@ -50,24 +50,24 @@ struct GatewayTests {
     try Tool.run(["ip", "netns", "exec", namespace] + command, input: input)
   }
 
-  private func start(_ pair: DaemonPair, with addresses: [String]) throws {
+  private func start(_ pair: Cluster<DaemonPlan>, with addresses: [String]) throws {
     var plan = DaemonPlan()
     plan.virtualAddresses = addresses
-    for host in pair.lab.hosts {
+    for host in pair.hosts {
       try pair.write(plan, on: host)
       try pair.start(on: host)
     }
     try pair.waitUntilSettled(master: pair.alpha)
   }
 
-  private func handOver(to host: Host, _ pair: DaemonPair) throws {
+  private func handOver(to host: Host, _ pair: Cluster<DaemonPlan>) throws {
     let result: (status: Int, output: String) = try pair.baton(host, "handover", "web", "--to", host.name)
     try #require(result.status == 0, "\(result.output)")
     try pair.waitUntilSettled(master: host)
   }
 
   /// Starts a gateway pair, and opens a connection of each family through it.
-  private func connect(through pair: DaemonPair) throws -> [IdleConnection] {
+  private func connect(through pair: Cluster<DaemonPlan>) throws -> [Connection] {
     let lab: Lab = pair.lab
     try lab.enableIPv6()
     for host in lab.hosts {
@@ -84,23 +84,20 @@ struct GatewayTests {
     let inner: [String] = [Lab.virtualAddress + "/24", Lab.virtualAddress6 + "/64"]
     try start(pair, with: inner + ["10.78.0.100/24 on eth1", "2001:db8:1::100/64 on eth1"])
     return try ["10.78.0.9", "2001:db8:1::9"].map {
-      try IdleConnection(from: lab.clientNamespace, to: $0, servedIn: outside)
+      try Connection(from: lab.clientNamespace, to: $0, servedIn: outside)
     }
   }
 
   @Test("Connections that went on through the standby survive the master's return", arguments: [Hiccup.stall, .blip])
   func hiccup(_ hiccup: Hiccup) throws {
-    try DaemonPair.inLab(paths: 2) { pair in
-      let connections: [IdleConnection] = try connect(through: pair)
-      let sleepers: [ProcessIdentity] = try hiccup == .stall ? pair.process(of: pair.alpha).family : []
-      for process in sleepers { process.signal(SIGSTOP) }
-      if hiccup == .blip { try pair.lab.inject(.powerOff(pair.alpha)) }
+    try Cluster.inLab(paths: 2) { pair in
+      let connections: [Connection] = try connect(through: pair)
+      try pair.inject(hiccup.fault(on: pair.alpha))
       try pair.wait(for: "beta to stand in") { pair.has(Lab.virtualAddress, pair.beta) }
       try pair.expectToLast("traffic passed through beta", for: .milliseconds(300)) {
         connections.allSatisfy { $0.carries() && $0.answers() }
       }
-      try pair.lab.heal()
-      for process in sleepers.reversed() { process.signal(SIGCONT) }
+      try pair.heal()
       try pair.waitUntilSettled(master: pair.alpha)
       for connection in connections { #expect(connection.answers() && connection.carries()) }
       try pair.wait(for: "invalid segments to pass again") { !pair.ruleset(of: pair.alpha).contains("/invalid") }
@@ -110,15 +107,15 @@ struct GatewayTests {
 
   @Test("A UDP flow from the standby to a published port follows the VIP there and back")
   func publishedPort() throws {
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       try pair.lab.enableIPv6()
       var logs: [Host: String] = [:]
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         try run(["nft", "-f", "-"], in: host.namespace, input: Self.published)
-        logs[host] = try pair.program(["python3", "-c", Self.collector], on: host).logPath
+        logs[host] = try pair.startProgram(["python3", "-c", Self.collector], on: host).logPath
       }
       try start(pair, with: [Lab.virtualAddress + "/24", Lab.virtualAddress6 + "/64"])
-      _ = try pair.program(["python3", "-c", Self.sender], on: pair.beta)
+      _ = try pair.startProgram(["python3", "-c", Self.sender], on: pair.beta)
       for (round, master) in [pair.alpha, pair.beta, pair.alpha].enumerated() {
         if round > 0 { try handOver(to: master, pair) }
         let log: String = try #require(logs[master])
@@ -132,9 +129,9 @@ struct GatewayTests {
 
   @Test("On an interface without other addresses a VIP has its prefix, until the host gets an address there")
   func prefix() throws {
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       let alpha: String = pair.alpha.namespace
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         try pair.ip(host.namespace, "link", "add", "lan0", "up", "type", "veth", "peer", "name", "lan1")
         try pair.ip(host.namespace, "link", "set", "lan1", "up")
       }
@@ -147,7 +144,7 @@ struct GatewayTests {
         }
       }
       try start(pair, with: ["192.168.7.1/24 on lan0"])
-      let mark: DaemonPair.Mark = try pair.mark()
+      let mark: ClusterMark = try pair.mark()
       try expect(["192.168.7.1/24"])
       try pair.ip(alpha, "address", "add", "192.168.7.2/24", "dev", "lan0")
       try expect(["192.168.7.2/24", "192.168.7.1/32"])

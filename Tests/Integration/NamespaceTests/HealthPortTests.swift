@@ -1,6 +1,7 @@
 // A group's health port as a load balancer sees it: on the master alone, and no longer than its lease.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -27,7 +28,7 @@ private let (ok, refused, silent): (String, String, String) = (
   "HTTP/1.1 200 OK", "ConnectionRefusedError", "TimeoutError"
 )
 
-extension DaemonPair {
+extension Cluster where Plan == DaemonPlan {
   fileprivate func ask(_ host: Host, _ mode: String = "http", port: Int = 62500, at address: String? = nil) -> String {
     let namespace: String = address == nil ? lab.clientNamespace : host.namespace
     let command: [String] = ["python3", "-IS", "-c", balancer, address ?? host.addresses[0], "\(port)", mode]
@@ -49,9 +50,9 @@ extension BatonTests {
   struct HealthPortTests {
     @Test("Only the master answers, also in a crowd, and the port follows a handover")
     func masterAlone() throws {
-      try DaemonPair.settled(plan()) { pair in
+      try Cluster.settled(plan()) { pair in
         let (alpha, beta): (Host, Host) = (pair.alpha, pair.beta)
-        let mark: DaemonPair.Mark = try pair.mark()
+        let mark: ClusterMark = try pair.mark()
         #expect([pair.ask(alpha, "tcp"), pair.ask(alpha, "crowd"), pair.ask(beta)] == ["accepted", ok, refused])
         #expect(pair.ask(alpha, at: "::1") == ok)
         pair.expectSameMaster(since: mark)
@@ -71,10 +72,10 @@ extension BatonTests {
       // Three nodes have a quorum by default.
       var plan: DaemonPlan = plan()
       plan.priorities = [200, 100, 50]
-      try DaemonPair.inLab(size: nodes) { pair in
+      try Cluster.inLab(size: nodes) { pair in
         let (alpha, beta): (Host, Host) = (pair.alpha, pair.beta)
         plan.preempt = true
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
@@ -96,15 +97,15 @@ extension BatonTests {
 
     @Test("A reload adds, changes and removes the port, and is refused as a whole if the port is taken")
     func reload() throws {
-      try DaemonPair.settled(plan(port: nil, hasAddress: true)) { pair in
+      try Cluster.settled(plan(port: nil, hasAddress: true)) { pair in
         let alpha: Host = pair.alpha
-        let mark: DaemonPair.Mark = try pair.mark()
+        let mark: ClusterMark = try pair.mark()
         func reload(_ port: Int?) throws -> (status: Int, output: String) {
           try pair.write(plan(port: port, hasAddress: true), on: alpha)
           return try pair.baton(alpha, "reload")
         }
         #expect(try reload(62500).status == 0 && pair.ask(alpha) == ok)
-        _ = try pair.program(["python3", "-m", "http.server", "--directory", "/var/empty", "62501"], on: alpha)
+        _ = try pair.startProgram(["python3", "-m", "http.server", "--directory", "/var/empty", "62501"], on: alpha)
         try pair.wait(for: "the other program") { pair.ask(alpha, "tcp", port: 62501) == "accepted" }
         let refusal: (status: Int, output: String) = try reload(62501)
         #expect(refusal.status != 0 && refusal.output.contains("bind the health port 62501: EADDRINUSE"), "\(refusal)")

@@ -14,10 +14,10 @@ struct HostChangeTests {
     try Tool.run(["ip", "-n", host.namespace, "-batch", "-"], input: commands.joined(separator: "\n") + "\n")
   }
 
-  private func withPair(_ plan: DaemonPlan, isVRRP: Bool = false, _ body: (DaemonPair) throws -> Void) throws {
-    try DaemonPair.inLab { pair in
+  private func withPair(_ plan: DaemonPlan, isVRRP: Bool = false, _ body: (Cluster<DaemonPlan>) throws -> Void) throws {
+    try Cluster.inLab { pair in
       try pair.lab.enableIPv6()
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         let vrrp = "\n    protocol: vrrp\n    virtual-router: 51\n    vrrp: { interval: 300ms }\n"
         let text = plan.text(for: host, in: pair.lab) + (isVRRP ? vrrp : "")
         try Files.write(text, to: pair.configurationPath(on: host))
@@ -31,8 +31,8 @@ struct HostChangeTests {
     }
   }
 
-  private func serves(_ master: Host, _ pair: DaemonPair) -> Bool {
-    pair.lab.hosts.allSatisfy { host in
+  private func serves(_ master: Host, _ pair: Cluster<DaemonPlan>) -> Bool {
+    pair.hosts.allSatisfy { host in
       guard let group = pair.group(on: host) else { return false }
       return group.state == (host == master ? .master : .backup)
         && group.virtualAddresses.allSatisfy { $0.present == (host == master) }
@@ -41,7 +41,7 @@ struct HostChangeTests {
 
   // MARK: The host's own address comes back
 
-  private func source(towards destination: String, _ pair: DaemonPair) -> String? {
+  private func source(towards destination: String, _ pair: Cluster<DaemonPlan>) -> String? {
     let words = (try? pair.ip(pair.alpha.namespace, "route", "get", destination))?.split(separator: " ") ?? []
     return words.drop { $0 != "src" }.dropFirst().first.map(String.init)
   }
@@ -53,7 +53,7 @@ struct HostChangeTests {
     try withPair(plan) { pair in
       let (alpha, own) = (pair.alpha, pair.alpha.addresses[0])
       let connections = try Self.addresses.map {
-        try IdleConnection(from: pair.lab.clientNamespace, to: $0, servedIn: alpha.namespace)
+        try Connection(from: pair.lab.clientNamespace, to: $0, servedIn: alpha.namespace)
       }
       let mark = try pair.mark()
       // The link-scoped address comes first in the list, and is no source beyond the link.
@@ -99,7 +99,7 @@ struct HostChangeTests {
     try Self.batch(["address add \(host.addresses[0])/24 dev eth0", "link delete br-ex"], on: host)
   }
 
-  private func expectAnswer(_ pair: DaemonPair, sourceLocation: SourceLocation = #_sourceLocation) {
+  private func expectAnswer(_ pair: Cluster<DaemonPlan>, sourceLocation: SourceLocation = #_sourceLocation) {
     let ping = ["ip", "netns", "exec", pair.lab.clientNamespace, "ping", "-c", "1", "-w", "3", Lab.virtualAddress]
     #expect((try? Tool.run(ping)) != nil, sourceLocation: sourceLocation)
   }
@@ -144,7 +144,7 @@ struct HostChangeTests {
       let beta = pair.beta
       try enslave(beta)
       try pair.wait(for: "beta to report the fault") { pair.group(on: pair.alpha)?.nodes.map(\.lacking) == [0, 1] }
-      try pair.lab.inject(.powerOff(pair.alpha))
+      try pair.inject(.powerOff(pair.alpha))
       try pair.wait(for: "beta to take over") { pair.has(Lab.virtualAddress, beta) }
       expectAnswer(pair)
     }

@@ -1,5 +1,6 @@
 // What `baton check` says on a host that is not as its file needs it.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -19,7 +20,7 @@ extension BatonTests {
 
     @Test("A host that is as it should be is not spoken of")
     func silence() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         try pair.write(DaemonPlan(), on: pair.alpha)
         let result = try pair.check(on: pair.alpha, "--strict")
         #expect(result.status == 0 && !result.output.contains("warning"), "\(result)")
@@ -72,7 +73,7 @@ extension BatonTests {
       ]
     )
     func mistakes(mistake: Mistake) throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         try pair.write(DaemonPlan(), on: alpha)
         _ = try Tool.run(["ip", "netns", "exec", alpha.namespace, "sh", "-c", mistake.command])
@@ -87,14 +88,14 @@ extension BatonTests {
       }
     }
 
-    private func hazards(_ pair: DaemonPair, asking addresses: String...) throws -> [Substring] {
+    private func hazards(_ pair: Cluster<DaemonPlan>, asking addresses: String...) throws -> [Substring] {
       let command = [BatonTests.programs + "/baton", "hazards", pair.configurationPath(on: pair.alpha)] + addresses
       return try Tool.run(["ip", "netns", "exec", pair.alpha.namespace] + command).split(separator: "\n")
     }
 
     @Test("A neighbour's address and a missing interface are hazards", arguments: ["10.77.0.99/24", "fd77::99/64"])
     func takenAddress(network: String) throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let address = String(network.prefix { $0 != "/" })
         var plan = DaemonPlan()
         plan.virtualAddresses = [network]
@@ -112,7 +113,7 @@ extension BatonTests {
 
     @Test("An interface that can have no other MAC address is named")
     func virtualMAC() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         var plan = DaemonPlan()
         plan.virtualRouter = 51
@@ -134,7 +135,7 @@ extension BatonTests {
       ]
     )
     func openFilter(rule: String) throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         try pair.write(DaemonPlan(), on: alpha)
         try pair.nft(alpha, "add table inet filter")
@@ -147,8 +148,8 @@ extension BatonTests {
 
     @Test("Behind filters that only let answers in, both hosts hear each other all the same")
     func statefulFilters() throws {
-      try DaemonPair.inLab { pair in
-        for host in pair.lab.hosts {
+      try Cluster.inLab { pair in
+        for host in pair.hosts {
           try pair.nft(host, "add table inet filter")
           try pair.nft(host, "add chain inet filter input { type filter hook input priority 0; policy drop; }")
           try pair.nft(host, "add rule inet filter input ct state established accept")
@@ -162,7 +163,7 @@ extension BatonTests {
 
     @Test("A probe for a process that batond may not see is named")
     func hiddenProcesses() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         var plan = DaemonPlan()
         plan.probes = "{ web: { process: nginx } }"
@@ -178,12 +179,12 @@ extension BatonTests {
 
     @Test("A program that has the port is named")
     func port() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
         try pair.write(DaemonPlan(), on: alpha)
         let script =
           "import socket,time; s=socket.socket(socket.AF_INET,socket.SOCK_DGRAM); s.bind(('',7112)); time.sleep(60)"
-        let program = try pair.program(["python3", "-c", script], on: alpha)
+        let program = try pair.startProgram(["python3", "-c", script], on: alpha)
         defer { program.end() }
         try pair.wait(for: "the port to be taken") {
           (try? pair.check(on: alpha))?.output.contains(
@@ -196,7 +197,7 @@ extension BatonTests {
 
     @Test("Two interfaces in one network, of which the kernel would hear only one")
     func returnPath() throws {
-      try DaemonPair.inLab(paths: 2) { pair in
+      try Cluster.inLab(paths: 2) { pair in
         let alpha = pair.alpha
         var plan = DaemonPlan()
         plan.nodeAddresses = [[alpha.addresses[0], "10.77.0.21"], [pair.beta.addresses[0], "10.77.0.22"]]

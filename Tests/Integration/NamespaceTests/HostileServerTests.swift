@@ -16,12 +16,12 @@ extension BatonTests {
 
     @Test("They cost no memory, and nobody else is late")
     func hostileServers() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let alpha = pair.alpha
-        let server = try pair.program(HostileServer.command(), on: alpha)
+        let server = try pair.startProgram(HostileServer.command(), on: alpha)
         defer { server.end() }
         // In a process of its own, since the others take all of theirs.
-        let goodServer = try pair.program(HostileServer.command(ports: [HostileServer.goodPort]), on: alpha)
+        let goodServer = try pair.startProgram(HostileServer.command(ports: [HostileServer.goodPort]), on: alpha)
         defer { goodServer.end() }
         let seconds = Self.patience.components.seconds
         let rhythm = "interval: \(seconds)s, timeout: \(seconds)s, weight: -1"

@@ -54,11 +54,11 @@ extension BatonTests {
     )
     func sameHost(setup: Setup) throws {
       var passages: [[String]] = []
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let files = try write(setup, in: pair)
         passages.append(try pass(pair, keepalived(pair, files)))
       }
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         try importFiles(try write(setup, in: pair), in: pair)
         passages.append(try pass(pair, baton(pair)))
       }
@@ -68,13 +68,13 @@ extension BatonTests {
 
     @Test("Hosts change over with one short outage, in the order that the import prints")
     func changeOver() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let files = try write(Setup(testDescription: ""), in: pair)
         try importFiles(files, in: pair)
-        let services = try pair.lab.hosts.map { try service(on: $0, in: pair) }
+        let services = try pair.hosts.map { try service(on: $0, in: pair) }
         defer { services.forEach { $0.end() } }
         let (old, new) = (try keepalived(pair, files), baton(pair))
-        for host in pair.lab.hosts { try old.start(host) }
+        for host in pair.hosts { try old.start(host) }
         try pair.wait(for: "keepalived to serve") { pair.has(Lab.virtualAddress, pair.alpha) }
 
         try old.stop(pair.beta)
@@ -91,20 +91,20 @@ extension BatonTests {
     }
 
     /// Makes Baton's file of each host.
-    private func importFiles(_ files: [String], in pair: DaemonPair) throws {
+    private func importFiles(_ files: [String], in pair: Cluster<DaemonPlan>) throws {
       let result = pair.lab.directory + "/imported.yaml"
-      let (status, output) = try DaemonPair.baton(["import", "keepalived"] + files + ["--output", result])
+      let (status, output) = try Cluster.baton(["import", "keepalived"] + files + ["--output", result])
       try #require(status == 0, "\(output)")
       let text = try #require(Files.text(of: result))
       // In the lab all hosts have one name.
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         try Files.write("node: \(host.name)\n\(text)", to: pair.configurationPath(on: host))
       }
     }
 
     // MARK: The products
 
-    private func baton(_ pair: DaemonPair) -> Product {
+    private func baton(_ pair: Cluster<DaemonPlan>) -> Product {
       Product(
         start: { try pair.start(on: $0) },
         stop: { try pair.end($0, by: SIGTERM) },
@@ -112,12 +112,12 @@ extension BatonTests {
       )
     }
 
-    private func keepalived(_ pair: DaemonPair, _ files: [String]) throws -> Product {
+    private func keepalived(_ pair: Cluster<DaemonPlan>, _ files: [String]) throws -> Product {
       let program = try #require(Tool.find("keepalived"))
       let running = Running()
       return Product(
         start: { host in
-          running.processes[host] = try pair.program(
+          running.processes[host] = try pair.startProgram(
             [
               program, "--dont-fork", "--vrrp", "--log-console", "--no-syslog", "--use-file", files[host.number],
               "--pid",
@@ -142,8 +142,8 @@ extension BatonTests {
     // MARK: The passage
 
     /// Goes through all steps, and returns the holder of the address after each.
-    private func pass(_ pair: DaemonPair, _ product: Product) throws -> [String] {
-      var services = try pair.lab.hosts.map { try service(on: $0, in: pair) }
+    private func pass(_ pair: Cluster<DaemonPlan>, _ product: Product) throws -> [String] {
+      var services = try pair.hosts.map { try service(on: $0, in: pair) }
       defer { services.forEach { $0.end() } }
       try pair.wait(for: "the services to listen") { services.allSatisfy(\.isListening) }
       var victim = pair.alpha
@@ -168,7 +168,7 @@ extension BatonTests {
           }
         }
         MonotonicClock.sleep(for: Self.patience)
-        let now = pair.lab.hosts.filter { pair.has(Lab.virtualAddress, $0) }
+        let now = pair.hosts.filter { pair.has(Lab.virtualAddress, $0) }
         holders.append(now.map(\.name).joined(separator: " and "))
         // The next failure hits the current master, once the last victim has recovered.
         if [.start, .serviceReturns, .agentStarts].contains(step), let holder = now.first { victim = holder }
@@ -176,7 +176,7 @@ extension BatonTests {
       return holders
     }
 
-    private func service(on host: Host, in pair: DaemonPair) throws -> Service {
+    private func service(on host: Host, in pair: Cluster<DaemonPlan>) throws -> Service {
       try Service(
         on: host,
         workspace: pair.lab.workspace,
@@ -187,10 +187,10 @@ extension BatonTests {
     // MARK: The files
 
     /// Writes keepalived's file of each host.
-    private func write(_ setup: Setup, in pair: DaemonPair) throws -> [String] {
-      try pair.lab.hosts.map { host in
+    private func write(_ setup: Setup, in pair: Cluster<DaemonPlan>) throws -> [String] {
+      try pair.hosts.map { host in
         let path = host.directory + "/keepalived.conf"
-        let peers = pair.lab.hosts.filter { $0 != host }.map { $0.addresses[0] }.joined(separator: " ")
+        let peers = pair.hosts.filter { $0 != host }.map { $0.addresses[0] }.joined(separator: " ")
         let text = """
           global_defs {
             router_id \(host.name)

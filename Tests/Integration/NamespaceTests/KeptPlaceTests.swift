@@ -10,23 +10,20 @@ import Testing
 @Suite("Keeping the place", .serialized, .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct KeptPlaceTests {
   /// Stops all processes of a host's daemon for twice the shortest timeout.
-  private func stall(_ host: Host, in pair: DaemonPair) throws {
-    let family: [ProcessIdentity] = try pair.process(of: host).family
-    for process in family { process.signal(SIGSTOP) }
-    MonotonicClock.sleep(for: .milliseconds(1100))
-    for process in family.reversed() { process.signal(SIGCONT) }
+  private func stall(_ host: Host, in pair: Cluster<DaemonPlan>) throws {
+    try pair.inject(.freeze(host), for: .milliseconds(1100))
   }
 
   /// A stall in the first second is put down to the start.
-  private func outgrowStart(_ pair: DaemonPair) throws {
+  private func outgrowStart(_ pair: Cluster<DaemonPlan>) throws {
     try pair.wait(for: "both agents to settle in") {
-      pair.lab.hosts.allSatisfy { pair.status(of: $0)?.uptimeMilliseconds ?? 0 > 2_000 }
+      pair.hosts.allSatisfy { pair.status(of: $0)?.uptimeMilliseconds ?? 0 > 2_000 }
     }
   }
 
   @Test("The timeout grows after a stall, and the same stall then moves nothing")
   func timeoutGrows() throws {
-    try DaemonPair.settled { pair in
+    try Cluster.settled { pair in
       let (alpha, beta) = (pair.alpha, pair.beta)
       try outgrowStart(pair)
       try stall(alpha, in: pair)
@@ -41,7 +38,7 @@ struct KeptPlaceTests {
       let metric: String = "baton_heartbeat_timeout_lengthened{cluster=\"lab\",cause=\"late\"}"
       #expect(try pair.baton(alpha, "metrics").output.contains(metric))
 
-      let mark: DaemonPair.Mark = try pair.mark()
+      let mark: ClusterMark = try pair.mark()
       try stall(alpha, in: pair)
       try pair.exchange(3)
       pair.expectSameMaster(since: mark)
@@ -50,15 +47,15 @@ struct KeptPlaceTests {
 
   @Test("A drill's stall lengthens no timeout, and its kills bar no node")
   func drilled() throws {
-    try DaemonPair.settled { pair in
+    try Cluster.settled { pair in
       try outgrowStart(pair)
-      for host in pair.lab.hosts { #expect(try pair.baton(host, "drill-mark", "--for", "5m", "web").status == 0) }
-      let before: [UInt64] = try pair.lab.hosts.map(pair.lastEvent)
+      for host in pair.hosts { #expect(try pair.baton(host, "drill-mark", "--for", "5m", "web").status == 0) }
+      let before: [UInt64] = try pair.hosts.map(pair.lastEvent)
       try stall(pair.alpha, in: pair)
       try pair.wait(for: "a takeover") { pair.events(of: pair.beta, since: before[1]).has("ride-through") }
       try pair.waitUntilSettled(master: pair.alpha)
       try pair.exchange(3)
-      for (host, event) in zip(pair.lab.hosts, before) {
+      for (host, event) in zip(pair.hosts, before) {
         #expect(try !pair.journal(of: host, since: event).has("timeout"))
       }
       for _ in 1...3 {
@@ -70,7 +67,7 @@ struct KeptPlaceTests {
     }
   }
 
-  private func killAgent(of host: Host, in pair: DaemonPair) throws {
+  private func killAgent(of host: Host, in pair: Cluster<DaemonPlan>) throws {
     let agent: pid_t = try pair.agent(of: host)
     kill(agent, SIGKILL)
     try pair.wait(for: "a new agent") { pair.status(of: host)?.lease.map { $0.agent != Int(agent) } == true }
@@ -78,13 +75,13 @@ struct KeptPlaceTests {
 
   @Test("A manual handover outlasts a restart of the standby and a kill of the master's agent")
   func handoverLasts() throws {
-    try DaemonPair.settled { pair in
+    try Cluster.settled { pair in
       let (alpha, beta) = (pair.alpha, pair.beta)
       func expectToStay() throws {
         try pair.waitUntilSettled(master: beta)
         try pair.expectToLast("beta has the group by the handover") {
           pair.isHeld(by: beta)
-            && pair.lab.hosts.allSatisfy { pair.group(on: $0)?.manualHandover?.failbackTo == "alpha" }
+            && pair.hosts.allSatisfy { pair.group(on: $0)?.manualHandover?.failbackTo == "alpha" }
         }
       }
       #expect(try pair.baton(alpha, "handover", "web").status == 0)
@@ -105,40 +102,40 @@ struct KeptPlaceTests {
 
   @Test("A drain outlasts a stall of the draining host")
   func drainLasts() throws {
-    try DrainLab.settled({ $0.preempt = true }) { lab in
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
-      try lab.handOver(from: lab.alpha, to: lab.beta)
-      try lab.expectAlive(old)
-      try stall(lab.alpha, in: lab.pair)
-      try lab.pair.exchange(3)
-      try lab.expectAlive(old)
-      #expect(try !lab.pair.journal(of: lab.alpha).has("draining", ["phase": "ended"]))
-      #expect(lab.pair.group(on: lab.alpha)?.master == "beta")
+    try Cluster.draining({ $0.preempt = true }) { pair in
+      let old: [Connection] = try pair.connect(to: pair.alpha)
+      try pair.handOver(from: pair.alpha, to: pair.beta)
+      try pair.expectAlive(old)
+      try stall(pair.alpha, in: pair)
+      try pair.exchange(3)
+      try pair.expectAlive(old)
+      #expect(try !pair.journal(of: pair.alpha).has("draining", ["phase": "ended"]))
+      #expect(pair.group(on: pair.alpha)?.master == "beta")
     }
   }
 
   @Test("A standby that is cut off moves nothing, and no outage is reported")
   func standbyCutOff() throws {
-    try DaemonPair.settled { pair in
+    try Cluster.settled { pair in
       let (alpha, beta) = (pair.alpha, pair.beta)
       // The switch's own IPv6 stack would go on sending frames to the standby.
       let silence = "echo 1 > /proc/sys/net/ipv6/conf/all/disable_ipv6"
       try Tool.run(["ip", "netns", "exec", pair.lab.networkSwitch.namespace, "sh", "-c", silence])
       // Only frames on the master's side show that the trouble was the standby's.
-      let connections = try OpenConnections(to: [Lab.virtualAddress], in: pair.lab)
+      let connections = try Load(.checked(to: [Lab.virtualAddress]), in: pair)
       defer { connections.end() }
       try pair.wait(for: "the list") { pair.group(on: beta)?.connections?.listed == connections.count }
-      let before: [UInt64] = try pair.lab.hosts.map(pair.lastEvent)
-      try pair.lab.inject(.powerOff(beta))
+      let before: [UInt64] = try pair.hosts.map(pair.lastEvent)
+      try pair.inject(.powerOff(beta))
       try pair.wait(for: "beta to stand in") { pair.has(Lab.virtualAddress, beta) }
       // Each side needs three heartbeats to tell whether it receives anything.
       MonotonicClock.sleep(for: .milliseconds(1500))
-      try pair.lab.heal()
+      try pair.heal()
       try pair.wait(for: "beta to know") { pair.events(of: beta).has("ride-through", ["phase": "cut-off"]) }
       try pair.waitUntilSettled(master: alpha)
       try pair.exchange(5)
       #expect(try !pair.journal(of: alpha, since: before[0]).has("transition"))
-      for (host, event) in zip(pair.lab.hosts, before) {
+      for (host, event) in zip(pair.hosts, before) {
         #expect(try !pair.journal(of: host, since: event).has("outage"))
       }
       #expect(connections.finish().finished == connections.count)

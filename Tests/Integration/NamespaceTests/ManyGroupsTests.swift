@@ -15,7 +15,7 @@ extension BatonTests {
       let count = 200 / BatonTests.pace
       try inLab(groups: count, absent: 5) { pair in
         try pair.expectToLast("alpha alone has them", for: .seconds(7)) { held(in: pair) == [count, 0] }
-        for host in pair.lab.hosts { #expect(!pair.log(of: host).contains("EAGAIN")) }
+        for host in pair.hosts { #expect(!pair.log(of: host).contains("EAGAIN")) }
       }
     }
 
@@ -37,7 +37,7 @@ extension BatonTests {
         let sockets = try #require(Files.text(of: "/proc/\(try pair.agent(of: pair.beta))/net/raw"))
         // Where others have a port, raw sockets have their protocol.
         #expect(sockets.split(separator: "\n").count { $0.contains(":0070 ") } == 1)
-        try pair.lab.inject(.powerOff(pair.alpha))
+        try pair.inject(.powerOff(pair.alpha))
         try pair.wait(for: "beta to take over") { held(in: pair)[1] == 200 }
         try pair.expectToLast("beta keeps them") { held(in: pair)[1] == 200 }
       }
@@ -88,16 +88,16 @@ extension BatonTests {
       interval: String = "500ms",
       descriptors: Int = 1024,
       each keys: (Int) -> String = { _ in "" },
-      _ body: (DaemonPair) throws -> Void
+      _ body: (Cluster<DaemonPlan>) throws -> Void
     ) throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let nodes =
-          pair.lab.hosts.map { ($0.name, $0.addresses[0]) } + (0..<absent).map { ("off\($0)", "10.77.0.\(50 + $0)") }
+          pair.hosts.map { ($0.name, $0.addresses[0]) } + (0..<absent).map { ("off\($0)", "10.77.0.\(50 + $0)") }
         let priorities = nodes.enumerated().map { "\($1.0): \(200 - 20 * $0)" }.joined(separator: ", ")
         let lines = (1...groups).map {
           "  g\($0): { \(keys($0)) virtual-addresses: [10.88.\($0 / 256).\($0 % 256)/32 on eth0], priority: { \(priorities) } }"
         }
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           let text = """
             cluster: lab
             node: \(host.name)
@@ -118,8 +118,8 @@ extension BatonTests {
     }
 
     /// How many virtual addresses each host has.
-    private func held(in pair: DaemonPair) -> [Int] {
-      pair.lab.hosts.map { host in
+    private func held(in pair: Cluster<DaemonPlan>) -> [Int] {
+      pair.hosts.map { host in
         let listing = try? pair.ip(host.namespace, "-oneline", "address", "show", "to", "10.88.0.0/16")
         return (listing ?? "").split(separator: "\n").count
       }

@@ -12,9 +12,9 @@ extension BatonTests {
   struct MigrationTests {
     @Test("Hosts are exchanged one by one, and then leave VRRP, without an outage or two masters")
     func oneByOne() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
-        var old = try pair.lab.hosts.map { try startKeepalived(on: $0, in: pair) }
+        var old = try pair.hosts.map { try startKeepalived(on: $0, in: pair) }
         defer { old.forEach { $0.end() } }
         let file = try importedFile(pair)
         try pair.startServices()
@@ -41,7 +41,7 @@ extension BatonTests {
         try pair.reload(beta)
         try pair.wait(for: "the address to come back") { pair.isHeld(by: alpha) }
         // 4. Both leave VRRP.
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try write(file.split(separator: "\n").filter(isKept).joined(separator: "\n"), on: host, in: pair)
           try pair.reload(host)
           try pair.expectToLast("alpha serves", for: .seconds(5)) { pair.has(Lab.virtualAddress, alpha) }
@@ -61,7 +61,7 @@ extension BatonTests {
       !["protocol:", "virtual-router:", "vrrp:"].contains { line.drop { $0 == " " }.hasPrefix($0) }
     }
 
-    private func startKeepalived(on host: Host, in pair: DaemonPair) throws -> ChildProcess {
+    private func startKeepalived(on host: Host, in pair: Cluster<DaemonPlan>) throws -> ChildProcess {
       let program = try #require(Tool.find("keepalived"))
       let text = """
         vrrp_instance VI_1 {
@@ -83,7 +83,7 @@ extension BatonTests {
       let path = host.directory + "/keepalived.conf"
       try Files.write(text, to: path)
       let pids = ["--pid", host.directory + "/keepalived.pid", "--vrrp_pid", host.directory + "/vrrp.pid"]
-      return try pair.program(
+      return try pair.startProgram(
         [program, "--dont-fork", "--vrrp", "--log-console", "--no-syslog", "--use-file", path] + pids,
         on: host
       )
@@ -94,11 +94,11 @@ extension BatonTests {
       try #require(processes[host.number].waitForEnd(atMost: .seconds(10)))
     }
 
-    private func importedFile(_ pair: DaemonPair) throws -> String {
+    private func importedFile(_ pair: Cluster<DaemonPlan>) throws -> String {
       let result = pair.lab.directory + "/imported.yaml"
-      let files = pair.lab.hosts.map { $0.directory + "/keepalived.conf" }
-      let nodes = pair.lab.hosts.flatMap { ["--node", "\($0.name)=\($0.addresses[0])"] }
-      let (status, output) = try DaemonPair.baton(
+      let files = pair.hosts.map { $0.directory + "/keepalived.conf" }
+      let nodes = pair.hosts.flatMap { ["--node", "\($0.name)=\($0.addresses[0])"] }
+      let (status, output) = try Cluster.baton(
         ["import", "keepalived", "--protocol", "vrrp", "--output", result] + files + nodes
       )
       try #require(status == 0, "\(output)")
@@ -106,7 +106,7 @@ extension BatonTests {
     }
 
     /// In the lab all hosts have one name.
-    private func write(_ text: String, on host: Host, in pair: DaemonPair) throws {
+    private func write(_ text: String, on host: Host, in pair: Cluster<DaemonPlan>) throws {
       try Files.write(
         "node: \(host.name)\n\(text)\n",
         to: pair.configurationPath(on: host)

@@ -23,51 +23,52 @@ struct RealClientTests {
 
   @Test("psql learns that its query is lost", arguments: [Scenario.handover, .powerOff])
   func query(scenario: Scenario) throws {
-    try withBench(serving: .postgres) { bench in
+    try withCluster(serving: .postgres) { cluster in
       let psql: [String] = ["psql", "--no-psqlrc", "--host", Self.address, "--username", "postgres", "--command"]
-      let client: ChildProcess = try start(psql + ["select pg_sleep(600)"], bench)
+      let client: ChildProcess = try start(psql + ["select pg_sleep(600)"], cluster)
       let sleepers: [String] = psql + ["select 'is waiting' from pg_stat_activity where wait_event = 'PgSleep'"]
-      bench.expect("the query to run", every: .milliseconds(100)) {
-        (try? Tool.run(["ip", "netns", "exec", bench.lab.clientNamespace] + sleepers))?.contains("is waiting") ?? false
+      cluster.expect("the query to run", every: .milliseconds(100)) {
+        (try? Tool.run(["ip", "netns", "exec", cluster.lab.clientNamespace] + sleepers))?.contains("is waiting")
+          ?? false
       }
-      try move(bench, by: scenario)
+      try move(cluster, by: scenario)
       expectEnd(of: client, saying: "connection to server was lost")
     }
   }
 
   private func downloadAndSubscribe(through scenario: Scenario) throws {
-    try withBench(serving: .redis) { bench in
+    try withCluster(serving: .redis) { cluster in
       // At the rate of /slow/, one takes minutes, and the other long enough that wrk mostly waits.
-      for host in bench.lab.hosts {
+      for host in cluster.hosts {
         try Files.write(String(repeating: "x", count: 1_000_000), to: host.directory + "/large")
         try Files.write(String(repeating: "x", count: 6_000), to: host.directory + "/small")
       }
-      let (site, file): (String, String) = ("http://\(Self.address)/slow/", bench.lab.directory + "/download")
+      let (site, file): (String, String) = ("http://\(Self.address)/slow/", cluster.lab.directory + "/download")
       let curl: ChildProcess = try start(
         ["curl", "--disable", "--noproxy", "*", "--silent", "--show-error", "--no-buffer", "-o", file, site + "large"],
-        bench
+        cluster
       )
-      let subscriber: ChildProcess = try start(["redis-cli", "-h", Self.address, "subscribe", "news"], bench)
+      let subscriber: ChildProcess = try start(["redis-cli", "-h", Self.address, "subscribe", "news"], cluster)
       let wrk: ChildProcess = try start(
         ["wrk", "--threads", "1", "--connections", "\(Self.keptAlive)", "--duration", "10m", site + "small"],
-        bench
+        cluster
       )
-      bench.expect("all clients to wait", every: .milliseconds(50)) {
+      cluster.expect("all clients to wait", every: .milliseconds(50)) {
         Files.bytes(of: file)?.isEmpty == false && output(of: subscriber).contains("news")
-          && webConnections(on: bench.alpha) == Self.keptAlive + 1
+          && webConnections(on: cluster.alpha) == Self.keptAlive + 1
       }
-      try move(bench, by: scenario)
+      try move(cluster, by: scenario)
       expectEnd(of: curl, saying: "reset by peer")
       expectEnd(of: subscriber, saying: "reset by peer")
-      bench.expect("wrk to have all its connections again", every: .milliseconds(50)) {
-        webConnections(on: bench.beta) == Self.keptAlive
+      cluster.expect("wrk to have all its connections again", every: .milliseconds(50)) {
+        webConnections(on: cluster.beta) == Self.keptAlive
       }
       wrk.signal(SIGINT)
       expectEnd(of: wrk, saying: "Socket errors: connect 0")
     }
   }
 
-  private func withBench(serving server: Server, _ body: (Bench) throws -> Void) throws {
+  private func withCluster(serving server: Server, _ body: (Cluster<ClusterPlan>) throws -> Void) throws {
     let workspace = try Workspace()
     defer { workspace.close() }
     var plan = ClusterPlan(interval: BatonTests.interval)
@@ -75,15 +76,15 @@ struct RealClientTests {
     plan.probes = false
     plan.servers = [server]
     let agent = try Baton(directory: BatonTests.programs)
-    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
-    defer { bench.tearDown() }
-    try bench.settle()
-    try body(bench)
-    #expect(bench.problems == [], "\(bench.logTails().joined(separator: "\n"))")
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
+    defer { cluster.tearDown() }
+    try cluster.settle()
+    try body(cluster)
+    #expect(cluster.problems == [], "\(cluster.logTails().joined(separator: "\n"))")
   }
 
-  private func start(_ command: [String], _ bench: Bench) throws -> ChildProcess {
-    let lab: Lab = bench.lab
+  private func start(_ command: [String], _ cluster: Cluster<ClusterPlan>) throws -> ChildProcess {
+    let lab: Lab = cluster.lab
     let log: String = "\(lab.directory)/\(command[0]).log"
     return try ChildProcess(
       ["env", "LC_ALL=C"] + command,
@@ -93,14 +94,14 @@ struct RealClientTests {
     )
   }
 
-  private func move(_ bench: Bench, by scenario: Scenario) throws {
+  private func move(_ cluster: Cluster<ClusterPlan>, by scenario: Scenario) throws {
     if scenario == .handover {
-      try bench.agent.handOver(from: bench.alpha, to: bench.beta)
+      try cluster.agent.handOver(from: cluster.alpha, to: cluster.beta)
     } else {
       MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
-      try bench.lab.inject(.powerOff(bench.alpha))
+      try cluster.inject(.powerOff(cluster.alpha))
     }
-    bench.expect([bench.beta])
+    cluster.expect([cluster.beta])
   }
 
   private func output(of client: ChildProcess) -> String { Files.text(of: client.logPath) ?? "" }

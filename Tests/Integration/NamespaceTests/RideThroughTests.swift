@@ -11,92 +11,97 @@ import Testing
 struct RideThroughTests {
   private static let rideThrough = GroupSettings.defaultRideThrough
 
-  private func withLab(_ change: (inout ClusterPlan) -> Void = { _ in }, _ body: (HiccupLab) throws -> Void) throws {
+  private func withCluster(
+    _ change: (inout ClusterPlan) -> Void = { _ in },
+    _ body: (Cluster<ClusterPlan>, Load) throws -> Void
+  ) throws {
     let workspace = try Workspace()
     defer { workspace.close() }
     var plan = ClusterPlan(interval: BatonTests.interval)
     change(&plan)
-    let lab = try HiccupLab(agent: try Baton(directory: BatonTests.programs), plan: plan, workspace: workspace)
-    defer { lab.tearDown() }
-    lab.awaitReplication()
-    try body(lab)
-    #expect(lab.bench.problems == [], "\(logs(lab))")
+    let (cluster, connections) = try Hiccup.loadedCluster(
+      agent: try Baton(directory: BatonTests.programs),
+      plan: plan,
+      workspace: workspace
+    )
+    defer { cluster.tearDown() }
+    cluster.awaitReplication(of: connections)
+    try body(cluster, connections)
+    #expect(cluster.problems == [], "\(cluster.report)")
   }
 
-  private func logs(_ lab: HiccupLab) -> String { lab.bench.logTails(lines: 30).joined(separator: "\n") }
-
-  private func awaitReturn(number: Int, after what: String, _ lab: HiccupLab) {
-    lab.bench.expect("\(what) to be ridden through", every: .milliseconds(50)) { lab.returns >= number }
-    lab.awaitReturn()
+  private func awaitReturn(number: Int, after what: String, _ cluster: Cluster<ClusterPlan>) {
+    cluster.expect("\(what) to be ridden through", every: .milliseconds(50)) { cluster.returns >= number }
+    cluster.awaitReturn()
   }
 
-  private func expectAllToFinish(_ lab: HiccupLab) {
-    let ends = lab.connections.finish()
-    #expect(ends.finished == lab.connections.count, "\(ends.summary(of: lab.connections.count))\n\(logs(lab))")
+  private func expectAllToFinish(_ cluster: Cluster<ClusterPlan>, _ connections: Load) {
+    let ends = connections.finish()
+    #expect(ends.finished == connections.count, "\(ends.summary(of: connections.count))\n\(cluster.report)")
   }
 
   /// Cuts alpha's power, and returns how much later each client was reset.
-  private func resetsAfterPowerFailure(_ lab: HiccupLab) throws -> [Duration] {
+  private func resetsAfterPowerFailure(_ cluster: Cluster<ClusterPlan>, _ connections: Load) throws -> [Duration] {
     let failure = MonotonicClock.now
-    try lab.bench.lab.inject(.powerOff(lab.bench.alpha))
+    try cluster.inject(.powerOff(cluster.alpha))
     // A client that only receives looks like a waiting one once its server is gone.
-    lab.bench.expect("all clients to be told", every: .milliseconds(50)) {
-      lab.connections.ends.count == lab.connections.count
+    cluster.expect("all clients to be told", every: .milliseconds(50)) {
+      connections.ends.count == connections.count
     }
-    let ends = lab.connections.ends
+    let ends = connections.ends
     #expect(Set(ends.map(\.failure)) == ["Connection reset by peer"])
     return ends.map { $0.time - failure }
   }
 
   @Test("Connections of both families survive a stall, a pause, a blip and a killed agent")
   func survives() throws {
-    try withLab({ $0.fixTimeout() }) { lab in
+    try withCluster({ $0.fixTimeout() }) { cluster, connections in
       for (number, hiccup) in Hiccup.allCases.enumerated() {
-        try lab.inflict(hiccup, for: .seconds(1))
-        awaitReturn(number: number + 1, after: "the \(hiccup)", lab)
+        try cluster.inject(hiccup.fault(on: cluster.alpha), for: .seconds(1))
+        awaitReturn(number: number + 1, after: "the \(hiccup)", cluster)
       }
-      lab.bench.agents[lab.bench.alpha.number].kill(.agent)
-      awaitReturn(number: Hiccup.allCases.count + 1, after: "the kill", lab)
+      try cluster.inject(.kill(cluster.alpha, .agent))
+      awaitReturn(number: Hiccup.allCases.count + 1, after: "the kill", cluster)
       // A timer that the return has left running would reset them only now.
       MonotonicClock.sleep(for: Self.rideThrough)
-      expectAllToFinish(lab)
-      #expect(lab.finalMoves == 0)
+      expectAllToFinish(cluster, connections)
+      #expect(cluster.finalMoves == 0)
     }
   }
 
   @Test("After a power failure all clients are told, but none before the move is final")
   func powerFailure() throws {
-    try withLab { lab in
-      let first = try #require(try resetsAfterPowerFailure(lab).min())
-      #expect(first >= Self.rideThrough, "\(logs(lab))")
-      lab.bench.expect("the event") { lab.finalMoves == 1 }
+    try withCluster { cluster, connections in
+      let first = try #require(try resetsAfterPowerFailure(cluster, connections).min())
+      #expect(first >= Self.rideThrough, "\(cluster.report)")
+      cluster.expect("the event") { cluster.finalMoves == 1 }
     }
   }
 
   @Test("With ride-through: 0s they are told at the takeover")
   func switchedOff() throws {
-    try withLab({ $0.rideThrough = .zero }) { lab in
-      let last = try #require(try resetsAfterPowerFailure(lab).max())
-      #expect(last < Self.rideThrough, "\(logs(lab))")
-      #expect(lab.finalMoves == 0)
+    try withCluster({ $0.rideThrough = .zero }) { cluster, connections in
+      let last = try #require(try resetsAfterPowerFailure(cluster, connections).max())
+      #expect(last < Self.rideThrough, "\(cluster.report)")
+      #expect(cluster.finalMoves == 0)
     }
   }
 
   @Test("The hold ends by itself when the successor is killed", arguments: [ChildProcess.Part.agent, .everything])
   func successorKilled(part: ChildProcess.Part) throws {
-    try withLab { lab in
-      let (bench, beta) = (lab.bench, lab.bench.beta)
+    try withCluster { cluster, _ in
+      let beta = cluster.beta
       func held() -> [String] {
         let table = try? Tool.run([
           "ip", "netns", "exec", beta.namespace, "nft", "list", "table", "inet", "baton.drill",
         ])
-        return HiccupLab.addresses.filter { table?.contains($0) == true }
+        return Hiccup.addresses.filter { table?.contains($0) == true }
       }
-      try bench.lab.inject(.powerOff(bench.alpha))
-      bench.expect([beta])
-      #expect(held() == HiccupLab.addresses)
-      bench.agents[beta.number].kill(part)
-      bench.expect("the hold to end", within: .seconds(60), every: .milliseconds(200)) { held().isEmpty }
+      try cluster.inject(.powerOff(cluster.alpha))
+      cluster.expect([beta])
+      #expect(held() == Hiccup.addresses)
+      try cluster.inject(.kill(beta, part))
+      cluster.expect("the hold to end", within: .seconds(60), every: .milliseconds(200)) { held().isEmpty }
     }
   }
 
@@ -106,43 +111,42 @@ struct RideThroughTests {
     [true, false]
   )
   func openedMeanwhile(hiccup: Hiccup, drains: Bool) throws {
-    try withLab({ $0.drain = drains ? .seconds(60) : nil }) { lab in
-      let bench = lab.bench
-      let sleepers = try lab.begin(hiccup)
-      bench.expect([bench.beta])
-      let young = try HiccupLab.addresses.map {
-        try IdleConnection(from: bench.lab.clientNamespace, to: $0, servedIn: bench.beta.namespace)
+    try withCluster({ $0.drain = drains ? .seconds(60) : nil }) { cluster, connections in
+      try cluster.inject(hiccup.fault(on: cluster.alpha))
+      cluster.expect([cluster.beta])
+      let young = try Hiccup.addresses.map {
+        try Connection(from: cluster.lab.clientNamespace, to: $0, servedIn: cluster.beta.namespace)
       }
-      try lab.end(waking: sleepers)
-      bench.expect("the return", every: .milliseconds(50)) { lab.returns == 1 }
+      try cluster.heal()
+      cluster.expect("the return", every: .milliseconds(50)) { cluster.returns == 1 }
       if drains {
         MonotonicClock.sleep(for: .seconds(1))
-        #expect(young.allSatisfy { $0.carries() && $0.answers() }, "\(logs(lab))")
+        #expect(young.allSatisfy { $0.carries() && $0.answers() }, "\(cluster.report)")
       } else {
-        bench.expect("the young connections to be reset") { young.allSatisfy(\.isEnded) }
+        cluster.expect("the young connections to be reset") { young.allSatisfy(\.isEnded) }
       }
-      expectAllToFinish(lab)
+      expectAllToFinish(cluster, connections)
     }
   }
 
   @Test("A group without an IPv4 address rides through a blip too")
   func onlyIPv6() throws {
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       try pair.lab.enableIPv6()
       var plan = DaemonPlan()
       (plan.virtualAddresses, plan.pingsVIP) = ([Lab.virtualAddress6 + "/64"], true)
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         try pair.write(plan, on: host)
         try pair.start(on: host)
       }
       try pair.waitUntilSettled(master: pair.alpha)
-      let connections = try OpenConnections(to: [Lab.virtualAddress6], in: pair.lab)
+      let connections = try Load(.checked(to: [Lab.virtualAddress6]), in: pair)
       try pair.wait(for: "the list") { pair.group(on: pair.beta)?.connections?.listed == connections.count }
-      try pair.lab.inject(.powerOff(pair.alpha))
+      try pair.inject(.powerOff(pair.alpha))
       try pair.wait(for: "beta to serve") { pair.has(Lab.virtualAddress6, pair.beta) }
       // Long enough for the chatting clients to repeat their requests to beta.
       MonotonicClock.sleep(for: .seconds(1))
-      try pair.lab.heal()
+      try pair.heal()
       try pair.waitUntilSettled(master: pair.alpha)
       let ends = connections.finish()
       #expect(ends.finished == connections.count, "\(ends.summary(of: connections.count))")

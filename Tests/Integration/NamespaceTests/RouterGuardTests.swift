@@ -1,5 +1,6 @@
 // Two routers that know of each other by VRRP alone: each is the only node of its own cluster.
 
+import Drill
 import Testbed
 import Testing
 
@@ -10,7 +11,7 @@ extension BatonTests {
 
     private func start(
       _ host: Host,
-      _ pair: DaemonPair,
+      _ pair: Cluster<DaemonPlan>,
       _ addresses: [String] = [Lab.virtualAddress],
       keys: String = "",
       vrrp: String = ""
@@ -36,14 +37,14 @@ extension BatonTests {
       try pair.start(on: host)
     }
 
-    private func waitForAlpha(_ pair: DaemonPair) throws {
+    private func waitForAlpha(_ pair: Cluster<DaemonPlan>) throws {
       try pair.wait(for: "alpha to be master, and beta to hear it") {
         let backup = pair.group(on: pair.beta)
         return pair.group(on: pair.alpha)?.state == .master && backup?.state == .backup && backup?.master != nil
       }
     }
 
-    private func waitForFault(of host: Host, _ pair: DaemonPair, _ cause: String) throws {
+    private func waitForFault(of host: Host, _ pair: Cluster<DaemonPlan>, _ cause: String) throws {
       try pair.wait(for: "\(host.name) to say: \(cause)") {
         pair.group(on: host).map { $0.state == .fault && $0.reason.contains(cause) } ?? false
       }
@@ -51,9 +52,9 @@ extension BatonTests {
 
     @Test("A host without an address to send from, or whose firewall refuses, is in fault until that is over")
     func unavailable() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         let (alpha, beta): (Host, Host) = (pair.alpha, pair.beta)
-        for host in pair.lab.hosts { try start(host, pair) }
+        for host in pair.hosts { try start(host, pair) }
         try waitForAlpha(pair)
         try pair.ip(beta.namespace, "address", "del", beta.addresses[0] + "/24", "dev", "eth0")
         try waitForFault(of: beta, pair, "eth0 has no IPv4 source address")
@@ -73,7 +74,7 @@ extension BatonTests {
 
     @Test("A router with the same number counts if it has an address in common", arguments: [false, true])
     func otherAddresses(overlaps: Bool) throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         try start(pair.alpha, pair, overlaps ? ["10.77.0.240", Self.address] : ["10.77.0.240"])
         try start(pair.beta, pair)
         let warning: String = overlaps ? "advertises other addresses" : "lists none of the group's addresses"
@@ -92,10 +93,10 @@ extension BatonTests {
       arguments: [(Lab.virtualAddress, false), (Lab.virtualAddress, true), ("fd77::100", false)]
     )
     func virtualMAC(address: String, isUnicast: Bool) throws {
-      try DaemonPair.inLab { pair in
-        let peers: String = "peers: [\(pair.lab.hosts.map { $0.addresses[0] }.joined(separator: ", "))],"
+      try Cluster.inLab { pair in
+        let peers: String = "peers: [\(pair.hosts.map { $0.addresses[0] }.joined(separator: ", "))],"
         let keys: String = "virtual-mac: true\n    announce: { count: 1 }"
-        for host in pair.lab.hosts { try start(host, pair, [address], keys: keys, vrrp: isUnicast ? peers : "") }
+        for host in pair.hosts { try start(host, pair, [address], keys: keys, vrrp: isUnicast ? peers : "") }
         try waitForAlpha(pair)
         let mac: String = address.contains(":") ? "00:00:5e:00:02:33" : "00:00:5e:00:01:33"
         let table: [String] = ["ip", "netns", "exec", pair.lab.networkSwitch.namespace, "bridge", "fdb"]

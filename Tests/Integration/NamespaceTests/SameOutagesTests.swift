@@ -10,7 +10,8 @@ import Testing
 @Suite("Outages on both hosts", .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct SameOutagesTests {
   /// Waits until both hosts report so many outages that are over, with the same lengths and causes.
-  private func outages(_ count: Int, of pair: DaemonPair, since start: Timestamp) throws -> [AvailabilityReport.Outage]
+  private func outages(_ count: Int, of pair: Cluster<DaemonPlan>, since start: Timestamp) throws -> [AvailabilityReport
+    .Outage]
   {
     func reported(on host: Host) -> [AvailabilityReport.Outage] {
       let text: String = (try? pair.baton(host, "report", "--json", "--since", "\(start)").output) ?? ""
@@ -18,7 +19,7 @@ struct SameOutagesTests {
     }
     var both: [[AvailabilityReport.Outage]] = []
     try pair.wait(for: "\(count) equal outages") {
-      both = pair.lab.hosts.map(reported)
+      both = pair.hosts.map(reported)
       return both.allSatisfy { $0.count == count && $0.last?.until != nil }
         && both[0].map(\.seconds) == both[1].map(\.seconds) && both[0].map(\.cause) == both[1].map(\.cause)
     }
@@ -27,9 +28,9 @@ struct SameOutagesTests {
 
   @Test("A failed service, a failback, a crash and a stop")
   func mixed() throws {
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       let (alpha, beta) = (pair.alpha, pair.beta)
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         var plan = DaemonPlan()
         plan.probes =
           "{ app: { exec: [/usr/bin/test, '!', -e, \(host.directory)/broken], user: root, interval: 1s, "
@@ -62,13 +63,13 @@ struct SameOutagesTests {
 
   @Test("A drill's mark, and when the standby last served, survive the end of an agent")
   func drill() throws {
-    try DaemonPair.settled { pair in
+    try Cluster.settled { pair in
       let (alpha, beta, start) = (pair.alpha, pair.beta, Timestamp.now)
       let lastServed = { (host: Host) in pair.group(on: host)?.member("beta")?.lastServed }
       #expect(lastServed(alpha) == nil)
       #expect(try pair.baton(alpha, "drill-mark", "--for", "5m", "unknown").status == 1)
       let group = try #require(pair.group(on: alpha)).name
-      for host in pair.lab.hosts { #expect(try pair.baton(host, "drill-mark", "--for", "5m", group).status == 0) }
+      for host in pair.hosts { #expect(try pair.baton(host, "drill-mark", "--for", "5m", group).status == 0) }
       // The outage will be dated from the last heartbeat.
       try pair.exchange(2)
       try pair.end(alpha, by: SIGKILL)
@@ -77,7 +78,7 @@ struct SameOutagesTests {
       try pair.start(on: alpha)
       #expect(try outages(2, of: pair, since: start).map(\.drill) == [true, true])
       try pair.waitUntilSettled(master: alpha)
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         #expect(try pair.baton(host, "drill-mark", "--end").status == 0)
         #expect(lastServed(host) ?? start > serving)
       }
@@ -94,12 +95,12 @@ struct SameOutagesTests {
 
   @Test("A standby that restarts learns of an outage that goes on")
   func ongoing() throws {
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       var plan = DaemonPlan()
       let broken = pair.alpha.directory + "/broken"
       plan.probes =
         "{ app: { exec: [/usr/bin/test, '!', -e, \(broken)], user: root, interval: 500ms, fall: 1, rise: 1 } }"
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         try pair.write(plan, on: host)
         try pair.start(on: host)
       }
@@ -118,10 +119,10 @@ struct SameOutagesTests {
 
   @Test("Handovers in quick succession are all there")
   func burst() throws {
-    try DaemonPair.settled { pair in
+    try Cluster.settled { pair in
       let start: Timestamp = .now
       for number in 0..<24 {
-        _ = try pair.client(of: pair.alpha).handover(group: "web", to: pair.lab.hosts[1 - number % 2].name)
+        _ = try pair.client(of: pair.alpha).handover(group: "web", to: pair.hosts[1 - number % 2].name)
         MonotonicClock.sleep(for: .milliseconds(50))
       }
       #expect(try outages(24, of: pair, since: start).allSatisfy { $0.planned && $0.seconds < 2 })
@@ -130,7 +131,7 @@ struct SameOutagesTests {
 
   @Test("Diagnose tells a host that is off from a firewall, and fails without a standby")
   func diagnosis() throws {
-    try DaemonPair.settled { pair in
+    try Cluster.settled { pair in
       let (alpha, beta) = (pair.alpha, pair.beta)
       _ = try pair.baton(beta, "maintenance", "on")
       try pair.wait(for: "alpha to know") { pair.group(on: alpha)?.standbys.isEmpty == true }

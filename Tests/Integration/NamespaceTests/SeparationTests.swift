@@ -1,5 +1,6 @@
 // The processes beside agent and guardian: whatever becomes of them, the address stays where it is, and probes go on.
 
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -7,14 +8,14 @@ import Testing
 extension BatonTests {
   @Suite("Separated processes")
   struct SeparationTests {
-    private static func process(_ name: String, of pair: DaemonPair) throws -> ProcessIdentity? {
-      try pair.process(of: pair.alpha).family.first { $0.name == name }
+    private static func process(_ name: String, of pair: Cluster<DaemonPlan>) throws -> ProcessIdentity? {
+      try pair.daemon(on: pair.alpha).family.first { $0.name == name }
     }
 
     /// A pair whose probe opens a socket that a prober may not open itself.
-    private static func settled(_ body: (DaemonPair) throws -> Void) throws {
-      try DaemonPair.inLab { pair in
-        for host in pair.lab.hosts {
+    private static func settled(_ body: (Cluster<DaemonPlan>) throws -> Void) throws {
+      try Cluster.inLab { pair in
+        for host in pair.hosts {
           var plan = DaemonPlan()
           let socket = pair.runtime(of: host) + "/control.sock"
           plan.probes = "{ own: { tcp: \"unix:\(socket)\", interval: 100ms, timeout: 100ms } }"
@@ -52,8 +53,8 @@ extension BatonTests {
       )
     )
     func nothingIsLeft(name: String, signal: Int32) throws {
-      try DaemonPair.settled { pair in
-        let daemon: ChildProcess = try pair.process(of: pair.alpha)
+      try Cluster.settled { pair in
+        let daemon: ChildProcess = try pair.daemon(on: pair.alpha)
         let former: ProcessIdentity = try #require(try Self.process(name, of: pair))
         former.signal(signal)
         if signal == SIGKILL, name != "baton-keeper" {
@@ -62,9 +63,7 @@ extension BatonTests {
         let both: [ProcessIdentity] = daemon.family.filter(
           (daemon.processes(.guardian) + daemon.processes(.agent)).contains
         )
-        // Stopped first, so that neither replaces the other. The parent dies last, since its end lets a stopped child go on.
-        for process in both { process.signal(SIGSTOP) }
-        for process in both.reversed() { process.signal(SIGKILL) }
+        try pair.inject(.kill(pair.alpha), victims: both)
         #expect(daemon.waitForEnd(atMost: .seconds(3)), "\(daemon.family.compactMap(\.name))")
       }
     }

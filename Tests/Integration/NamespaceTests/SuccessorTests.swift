@@ -1,6 +1,7 @@
 // Three real nodes do what their status predicts.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
@@ -10,8 +11,8 @@ extension BatonTests {
     /// Gamma wins by its greater address, or because beta lacks an interface.
     @Test(arguments: [false, true])
     func `the successor that diagnose names takes over`(lacksInterface: Bool) throws {
-      try DaemonPair.inLab(size: 3) { pair in
-        let (hosts, gamma) = (pair.lab.hosts, pair.lab.hosts[2])
+      try Cluster.inLab(size: 3) { pair in
+        let (hosts, gamma) = (pair.hosts, pair.hosts[2])
         var plan = DaemonPlan()
         plan.priorities = [200, lacksInterface ? 150 : 100, 100]
         plan.virtualAddresses += ["10.9.0.10/24 on v9"]
@@ -47,8 +48,8 @@ extension BatonTests {
     }
 
     @Test func `a master knows that its standby would have no majority`() throws {
-      try DaemonPair.inLab(size: 3) { pair in
-        let (hosts, gamma) = (pair.lab.hosts, pair.lab.hosts[2])
+      try Cluster.inLab(size: 3) { pair in
+        let (hosts, gamma) = (pair.hosts, pair.hosts[2])
         var plan = DaemonPlan()
         plan.priorities = [200, 150, 100]
         for host in hosts { try pair.write(plan, on: host) }
@@ -56,19 +57,19 @@ extension BatonTests {
         try pair.waitUntilSettled(master: pair.alpha)
         try pair.wait(for: "a voter to spare") { pair.status(of: pair.alpha)?.safeToStop == true }
 
-        try pair.lab.inject(.oneWay(from: pair.beta, to: gamma))
+        try pair.inject(.oneWay(from: pair.beta, to: gamma))
         try pair.wait(for: "alpha to know") { pair.group(on: pair.alpha)?.stopObstacle == .noMajority }
         #expect(pair.group(on: pair.alpha)?.votes?.others.first { $0.node == "beta" }?.unreached == ["gamma"])
         #expect(try pair.diagnose(on: pair.alpha).status == 1)
         #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 1)
 
-        try pair.lab.heal()
+        try pair.heal()
         try pair.wait(for: "the voter to be back") { pair.status(of: pair.alpha)?.safeToStop == true }
         #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 0)
       }
     }
 
-    private func packageWarnings(_ action: String, _ host: Host, _ pair: DaemonPair) throws -> String {
+    private func packageWarnings(_ action: String, _ host: Host, _ pair: Cluster<DaemonPlan>) throws -> String {
       let script = #"PATH=$1:$PATH; . "${2%/Tests/*}/etc/packaging/services.sh"; announce "$4" batond "$3" 2>&1"#
       return try Tool.run(["sh", "-c", script, "sh", BatonTests.programs, #filePath, pair.runtime(of: host), action])
     }

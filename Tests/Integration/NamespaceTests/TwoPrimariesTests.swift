@@ -2,15 +2,16 @@
 
 import Base
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
 
 @Suite("Two primaries", .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct TwoPrimariesTests {
-  private func serve(on host: Host, _ pair: DaemonPair, _ options: [String] = []) throws -> ChildProcess {
+  private func serve(on host: Host, _ pair: Cluster<DaemonPlan>, _ options: [String] = []) throws -> ChildProcess {
     let common = ["redis-server", "--dir", host.directory, "--save", "", "--protected-mode", "no"]
-    return try pair.program(common + ["--repl-diskless-sync-delay", "0"] + options, on: host)
+    return try pair.startProgram(common + ["--repl-diskless-sync-delay", "0"] + options, on: host)
   }
 
   @discardableResult
@@ -19,11 +20,11 @@ struct TwoPrimariesTests {
     return (try? Tool.run(client + words)) ?? ""
   }
 
-  private func start(_ pair: DaemonPair) throws {
+  private func start(_ pair: Cluster<DaemonPlan>) throws {
     var plan = DaemonPlan()
     plan.preempt = false
     plan.probes = "{ redis: { redis: \"127.0.0.1:6379\", role: primary, interval: 500ms, fall: 6 } }"
-    for host in pair.lab.hosts {
+    for host in pair.hosts {
       try pair.write(plan, on: host)
       try pair.start(on: host)
     }
@@ -34,7 +35,7 @@ struct TwoPrimariesTests {
 
   @Test("A former primary gets the VIP only by force, and clients are refused meanwhile")
   func formerPrimary() throws {
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       let (alpha, beta, vip) = (pair.alpha, pair.beta, Lab.virtualAddress)
       _ = try serve(on: alpha, pair)
       let promoted = try serve(on: beta, pair, ["--replicaof", "\(alpha.addresses[0])", "6379"])
@@ -68,13 +69,13 @@ struct TwoPrimariesTests {
     "A replica that restarts as primary is superseded and critical on both nodes, and diagnose notices where the server listens"
   )
   func conflict() throws {
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       _ = try serve(on: pair.alpha, pair, ["--bind", "127.0.0.1", "\(pair.alpha.addresses[0])"])
       let replica = try serve(on: pair.beta, pair, ["--replicaof", "\(pair.alpha.addresses[0])", "6379"])
       try start(pair)
       replica.end()
       _ = try serve(on: pair.beta, pair)
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         try pair.wait(for: "the alarm") { pair.group(on: host)?.primaryConflict == true }
         let (status, output) = try pair.diagnose(on: host)
         #expect(status != 0 && output.contains("two primaries") && output.contains("beta is superseded"), "\(output)")

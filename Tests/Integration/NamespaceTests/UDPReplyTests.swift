@@ -1,6 +1,7 @@
 // `baton diagnose` names the UDP servers that would reply to clients of a VIP from another address, and no others.
 
 import Base
+import Drill
 import Glibc
 import Synchronization
 import System
@@ -50,17 +51,17 @@ struct UDPReplyTests {
     let expected = [(5001, v4), (5002, "\(v4), \(v6)"), (5003, v6), (5004, v6)]
     var plan = DaemonPlan()
     plan.virtualAddresses.append(v6 + "/64")
-    try DaemonPair.inLab { pair in
+    try Cluster.inLab { pair in
       try pair.lab.enableIPv6()
       var descriptors: [Int32] = []
       defer { for descriptor in descriptors { close(descriptor) } }
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         for server in servers { descriptors.append(try open(server, on: host)) }
         try pair.write(plan, on: host)
         try pair.start(on: host)
       }
       try pair.waitUntilSettled(master: pair.alpha)
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         let output = try pair.diagnose(on: host).output
         let warnings = output.split(separator: "\n").filter { $0.contains("wildcard address") }
         #expect(warnings.count == expected.count, "\(output)")

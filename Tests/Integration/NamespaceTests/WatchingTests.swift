@@ -10,15 +10,15 @@ extension BatonTests {
   struct WatchingTests {
     @Test("A killed process moves the group at once, however long the interval")
     func process() throws {
-      try DaemonPair.inLab { pair in
-        let processes = try pair.lab.hosts.map { host in
+      try Cluster.inLab { pair in
+        let processes = try pair.hosts.map { host in
           let output = try Tool.run(["sh", "-c", "sleep 300 >/dev/null 2>&1 & echo $!"])
           let number = try #require(pid_t(output.filter(\.isNumber)))
           try Files.write("\(number)\n", to: host.directory + "/pid")
           return number
         }
         defer { for number in processes { kill(number, SIGKILL) } }
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           var plan = DaemonPlan()
           plan.probes = "{ server: { process: { pidfile: \(host.directory)/pid }, interval: 1h } }"
           try pair.write(plan, on: host)
@@ -38,23 +38,23 @@ extension BatonTests {
 
     @Test("The address is only taken where something listens that it can reach")
     func listener() throws {
-      try DaemonPair.inLab { pair in
+      try Cluster.inLab { pair in
         var plan = DaemonPlan()
         plan.probes = "{ listens: { listener: 8088, interval: 100ms } }"
-        for host in pair.lab.hosts {
+        for host in pair.hosts {
           try pair.write(plan, on: host)
           try pair.start(on: host)
         }
         let listen = { (address: String, host: Host) in
           let script = "import socket, time; s = socket.create_server(('\(address)', 8088)); time.sleep(300)"
-          return try pair.program(["python3", "-c", script], on: host)
+          return try pair.startProgram(["python3", "-c", script], on: host)
         }
         let inward = try listen("127.0.0.1", pair.alpha)
         try pair.wait(for: "the socket to be seen") {
           pair.group(on: pair.alpha)?.probes.first?.lastOutcome?.contains("only on 127.0.0.1") == true
         }
         try pair.wait(for: "beta's first result") { pair.group(on: pair.beta)?.probes.first?.lastOutcome != nil }
-        #expect(pair.lab.hosts.allSatisfy { pair.group(on: $0)?.state == .fault && !pair.has(Lab.virtualAddress, $0) })
+        #expect(pair.hosts.allSatisfy { pair.group(on: $0)?.state == .fault && !pair.has(Lab.virtualAddress, $0) })
         inward.end()
         let server = try listen("0.0.0.0", pair.beta)
         defer { server.end() }
@@ -65,8 +65,8 @@ extension BatonTests {
 
     @Test("The number in a file moves the group there and back")
     func weight() throws {
-      try DaemonPair.inLab { pair in
-        for host in pair.lab.hosts {
+      try Cluster.inLab { pair in
+        for host in pair.hosts {
           var plan = DaemonPlan()
           plan.probes = "{ standing: { file: \(host.directory)/weight, interval: 1h } }"
           try pair.write(plan, on: host)

@@ -15,6 +15,11 @@ package struct Baton: FailoverAgent {
   /// Whether each host has a program file of its own, as hosts have; see `install`.
   private let isInstalled: Bool
 
+  /// The command that starts the daemon, such as `env NAME=VALUE`; empty to start it directly.
+  package var wrapper: [String] = []
+  /// Whether `client(of:)` has the long timeouts of the command line. A measurement must not wait that long for a frozen agent.
+  package var isPatient: Bool = false
+
   package let name = "baton"
   /// Sent with 0 to 25 % jitter shorter.
   package let meanIntervalShare = 0.875
@@ -41,11 +46,19 @@ package struct Baton: FailoverAgent {
       if host == last { return try server.start(in: lab) }
     }
     try configure(host, in: lab, plan: plan)
-    try Files.makeDirectory(runtimeDirectory(of: host))
     if isInstalled, access(Self.installedProgram(on: host), X_OK) != 0 { try install(on: host) }
-    let isWitness = plan.hasWitness && host == lab.hosts.last
+    return try start(on: host, isWitness: plan.hasWitness && host == lab.hosts.last, workspace: lab.workspace)
+  }
+
+  /// Starts the daemon of a host whose configuration has been written.
+  func start(on host: Host, isWitness: Bool = false, workspace: Workspace) throws(DrillError) -> ChildProcess {
+    try Files.makeDirectory(runtimeDirectory(of: host))
     let configuration = [isWitness ? "--witness" : "--config", configurationPath(on: host)]
-    return try start(configuration + ["--runtime-directory", runtimeDirectory(of: host)], on: host, in: lab)
+    return try start(
+      configuration + ["--runtime-directory", runtimeDirectory(of: host)],
+      on: host,
+      workspace: workspace
+    )
   }
 
   /// Starts the daemon on a host.
@@ -55,7 +68,7 @@ package struct Baton: FailoverAgent {
 
   func start(_ arguments: [String], on host: Host, workspace: Workspace) throws(DrillError) -> ChildProcess {
     try ChildProcess(
-      [isInstalled ? Self.installedProgram(on: host) : program] + arguments,
+      wrapper + [isInstalled ? Self.installedProgram(on: host) : program] + arguments,
       in: host.namespace,
       logPath: logPath(on: host),
       workspace: workspace,
@@ -175,6 +188,7 @@ package struct Baton: FailoverAgent {
 
   package func client(of host: Host) -> ControlClient {
     var client = ControlClient(path: ControlSocket.path(in: runtimeDirectory(of: host)))
+    if isPatient { return client }
     client.patience = .seconds(1)
     client.changePatience = .seconds(10)
     return client

@@ -156,7 +156,7 @@ extension FailoverAgent {
   package func listedConnections(on host: Host) -> Int { 0 }
 
   /// The agent's log on a host.
-  package func logPath(on host: Host) -> String { host.directory + "/agent.log" }
+  package func logPath(on host: Host) -> String { host.daemonLog }
 
   /// The events in that log. Only Baton logs any.
   func loggedEvents(on host: Host) -> [LoggedEvent] { LoggedEvent.all(in: Files.text(of: logPath(on: host)) ?? "") }

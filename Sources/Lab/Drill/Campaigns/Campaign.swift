@@ -58,10 +58,10 @@ package struct Campaign: Sendable {
       for number in 0..<min(labs, runs) {
         workers.append(
           try Worker { () throws(DrillError) in
-            var lab = CampaignLab(self, workspace: workspace, number: number)
-            defer { lab.tearDown() }
+            var series = TrialSeries(self, workspace: workspace, number: number)
+            defer { series.tearDown() }
             while MonotonicClock.now < end, let index = progress.next(below: runs) {
-              let outcome = try lab.run(Trial(kind, seed: seed &+ UInt64(index), interval: interval))
+              let outcome = try series.run(Trial(kind, seed: seed &+ UInt64(index), interval: interval))
               narrate(progress.add(outcome, of: runs))
             }
           }

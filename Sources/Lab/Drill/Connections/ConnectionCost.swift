@@ -18,10 +18,10 @@ struct ConnectionCost {
   func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    let own = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let own = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { own.tearDown() }
     plan.resetsConnections = baseline != nil
-    let other = try Bench(
+    let other = try Cluster(
       agent: baseline ?? agent,
       plan: plan,
       workspace: workspace,
@@ -37,12 +37,12 @@ struct ConnectionCost {
     let idle: [[Double]] = percentages(of: [own, other])
     // One after the other: all namespaces share the kernel's table of sockets, and a listing walks through all of it.
     var loaded: [[Double]] = []
-    for bench in [own, other] {
+    for cluster in [own, other] {
       narrate("connections: processor time with \(Self.connections), for \(window.readable)")
-      let crowd = try Crowd(of: Self.connections, to: bench.alpha, in: bench.lab)
+      let crowd = try Load(.idle(count: Self.connections), in: cluster)
       defer { crowd.end() }
       MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
-      loaded += percentages(of: [bench])
+      loaded += percentages(of: [cluster])
     }
     return [
       finding("at rest", idle[0], beside: idle[1], allowed: 0.2),
@@ -50,9 +50,9 @@ struct ConnectionCost {
     ]
   }
 
-  /// For each bench, what master and backup use in the same window, in percent of a core.
-  private func percentages(of benches: [Bench]) -> [[Double]] {
-    let families: [[[ProcessIdentity]]] = benches.map { $0.agents.map(\.family) }
+  /// For each cluster, what master and backup use in the same window, in percent of a core.
+  private func percentages(of clusters: [Cluster<ClusterPlan>]) -> [[Double]] {
+    let families: [[[ProcessIdentity]]] = clusters.map { $0.orderedDaemons.map(\.family) }
     let began: Instant = MonotonicClock.now
     let before: [[UInt64]] = families.map { $0.map(ResourceUse.processorTime) }
     MonotonicClock.sleep(for: window)

@@ -2,7 +2,6 @@
 
 import Base
 import Election
-import Glibc
 import Settings
 import Testbed
 
@@ -89,39 +88,39 @@ package struct ConnectionMeasurement: Sendable {
     var plan = ClusterPlan(interval: interval)
     plan.preempt = false
     plan.probes = false
-    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
-    defer { bench.tearDown() }
-    if move == .filteredPowerOff { try Self.dropInvalidPackets(in: bench.lab.clientNamespace) }
-    try bench.settle()
-    let crowd = try Crowd(of: count, to: bench.alpha, in: bench.lab)
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { cluster.tearDown() }
+    if move == .filteredPowerOff { try Self.dropInvalidPackets(in: cluster.lab.clientNamespace) }
+    try cluster.settle()
+    let crowd = try Load(.idle(count: count), in: cluster)
     let opened: Instant = MonotonicClock.now
     let resets: Bool = agent.resetsConnections
     let isPlanned: Bool = [.handover, .stop].contains(move)
-    try bench.startClient()
+    try cluster.startClient()
     // No age is promised for larger numbers, so it is measured. A small planned move has to rely on the final list.
-    let replication: Duration? = count > Self.promised ? awaitList(of: count, on: bench.beta) - opened : nil
+    let replication: Duration? = count > Self.promised ? awaitList(of: count, on: cluster.beta) - opened : nil
     if resets, !isPlanned { MonotonicClock.sleep(until: opened + ConnectionTally.replicatedAge) }
 
     let begin: Instant = MonotonicClock.now
     switch move {
-    case .handover: try agent.handOver(from: bench.alpha, to: bench.beta)
-    case .stop: bench.agents[bench.alpha.number].signal(SIGTERM)
-    case .powerOff, .filteredPowerOff: try bench.lab.inject(.powerOff(bench.alpha))
+    case .handover: try agent.handOver(from: cluster.alpha, to: cluster.beta)
+    case .stop: try cluster.inject(.stop(cluster.alpha))
+    case .powerOff, .filteredPowerOff: try cluster.inject(.powerOff(cluster.alpha))
     }
-    bench.expect([bench.beta])
-    bench.expectAnswers()
+    cluster.expect([cluster.beta])
+    cluster.expectAnswers()
     let timeout: Duration = resets ? .seconds(3) + .microseconds(200) * count : .seconds(1)
     _ = MonotonicClock.wait(atMost: timeout, every: .milliseconds(50)) { crowd.haveAllEnded }
     // A lease that the resets have cost ends after them.
     MonotonicClock.sleep(for: interval * 2)
-    let client: ClientLog = try bench.finish().client
-    guard let takeover = client.firstAnswer(of: bench.beta.number, after: begin) else {
-      throw DrillError("move", Lab.virtualAddress, (bench.problems + bench.logTails()).joined(separator: "\n"))
+    let client: ClientLog = try cluster.finish().client
+    guard let takeover = client.firstAnswer(of: cluster.beta.number, after: begin) else {
+      throw cluster.failedMove
     }
     return Outcome(
       tally: crowd.tally(since: isPlanned ? begin : takeover),
       outage: client.longestOutage,
-      lostLeases: bench.lostLeases,
+      lostLeases: cluster.lostLeases,
       replication: replication
     )
   }

@@ -2,7 +2,6 @@
 
 import Base
 import Election
-import Glibc
 import Settings
 import Testbed
 
@@ -19,7 +18,7 @@ package struct DrainMeasurement: Sendable {
   package var fallbackService: [String]?
 
   private static let drain: Duration = .seconds(30)
-  /// Shorter than most connections of `Traffic` that stay open, so that drains overlap.
+  /// Shorter than most connections of the load that stay open, so that drains overlap.
   private static let pause: Duration = .milliseconds(200)
   /// The successive masters: each host hands over to each other one, onwards and straight back.
   private static let tour: [Int] = [1, 2, 0, 2, 1, 0, 1, 0, 2, 0]
@@ -32,7 +31,7 @@ package struct DrainMeasurement: Sendable {
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     guard Tool.find("python3") != nil else { throw DrillError("find", "python3", "not installed") }
     narrate("drain: \(moves) handovers with a drain")
-    let drained: Traffic.Outcome = try handOver(draining: true, workspace)
+    let drained: LoadOutcome = try handOver(draining: true, workspace)
     for failure in drained.failures { narrate("drain: \(failure)") }
     narrate("drain: \(moves) handovers without")
     var findings: [Finding] = [
@@ -47,30 +46,30 @@ package struct DrainMeasurement: Sendable {
     return findings
   }
 
-  private func handOver(draining: Bool, _ workspace: Workspace) throws(DrillError) -> Traffic.Outcome {
-    try underLoad(agent, hosts: 3, drain: draining ? Self.drain : nil, workspace) { bench throws(DrillError) in
-      var master: Host = bench.alpha
+  private func handOver(draining: Bool, _ workspace: Workspace) throws(DrillError) -> LoadOutcome {
+    try underLoad(agent, hosts: 3, drain: draining ? Self.drain : nil, workspace) { cluster throws(DrillError) in
+      var master: Host = cluster.alpha
       for move in 0..<moves {
         let next: Instant = MonotonicClock.now + Self.pause
-        let successor: Host = bench.lab.hosts[Self.tour[move % Self.tour.count]]
+        let successor: Host = cluster.hosts[Self.tour[move % Self.tour.count]]
         try agent.handOver(from: master, to: successor)
-        guard bench.expect([successor]) else { return }
+        guard cluster.expect([successor]) else { return }
         master = successor
         MonotonicClock.sleep(until: next)
       }
     }
   }
 
-  private func stop(_ other: Keepalived, times: Int, _ workspace: Workspace) throws(DrillError) -> Traffic.Outcome {
-    try underLoad(other, hosts: 2, drain: nil, workspace) { bench throws(DrillError) in
+  private func stop(_ other: Keepalived, times: Int, _ workspace: Workspace) throws(DrillError) -> LoadOutcome {
+    try underLoad(other, hosts: 2, drain: nil, workspace) { cluster throws(DrillError) in
       for move in 0..<times {
-        let master: Host = bench.lab.hosts[move % 2]
-        bench.agents[master.number].signal(SIGTERM)
-        guard bench.expect([bench.lab.hosts[1 - master.number]]) else { return }
-        bench.expect("\(other.name) to end", every: .milliseconds(50)) { !bench.agents[master.number].isRunning }
+        let master: Host = cluster.hosts[move % 2]
+        try cluster.inject(.stop(master))
+        guard cluster.expect([cluster.hosts[1 - master.number]]) else { return }
+        cluster.expect("\(other.name) to end", every: .milliseconds(50)) { cluster.daemons[master]?.isRunning == false }
         try Files.write("", to: other.logPath(on: master))
-        try bench.restartAgent(on: master)
-        bench.expect("\(other.name) to be backup") { other.stateChanges(on: master) > 0 }
+        try cluster.start(on: master)
+        cluster.expect("\(other.name) to be backup") { other.stateChanges(on: master) > 0 }
         MonotonicClock.sleep(for: Self.pause)
       }
     }
@@ -81,33 +80,33 @@ package struct DrainMeasurement: Sendable {
     hosts: Int,
     drain: Duration?,
     _ workspace: Workspace,
-    _ moves: (Bench) throws(DrillError) -> Void
-  ) throws(DrillError) -> Traffic.Outcome {
+    _ moves: (Cluster<ClusterPlan>) throws(DrillError) -> Void
+  ) throws(DrillError) -> LoadOutcome {
     var plan = ClusterPlan(interval: interval)
     (plan.preempt, plan.probes, plan.drain, plan.virtualMAC) = (false, false, drain, virtualMAC)
     plan.allowsQuorum = false
     // Other programs on this machine must not cost a host its lease.
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
-    let bench = try Bench(
+    let cluster = try Cluster(
       agent: agent,
       plan: plan,
       size: hosts,
       workspace: workspace,
       fallbackService: fallbackService
     )
-    defer { bench.tearDown() }
-    try bench.settle()
-    let traffic = try Traffic(in: bench.lab)
+    defer { cluster.tearDown() }
+    try cluster.settle()
+    let traffic = try Load(.mixed(), in: cluster)
     MonotonicClock.sleep(for: Self.pause)
-    try moves(bench)
-    guard bench.problems.isEmpty else {
-      throw DrillError("move", Lab.virtualAddress, (bench.problems + bench.logTails()).joined(separator: "\n"))
+    try moves(cluster)
+    guard cluster.problems.isEmpty else {
+      throw cluster.failedMove
     }
-    return try traffic.finish()
+    return try traffic.outcome()
   }
 
-  private static func finding(_ subject: String, _ outcome: Traffic.Outcome, isJudged: Bool = false) -> Finding {
+  private static func finding(_ subject: String, _ outcome: LoadOutcome, isJudged: Bool = false) -> Finding {
     Finding(
       subject: subject,
       measured: outcome.summary,

@@ -32,7 +32,7 @@ package struct HiccupMeasurement: Sendable {
   /// What one hiccup did to the clients of one VIP.
   private struct Outcome {
     let family: String
-    let ends: [OpenConnections.End]
+    let ends: [Load.End]
     let measurement: Measurement
   }
 
@@ -103,41 +103,40 @@ package struct HiccupMeasurement: Sendable {
     _ narrate: (String) -> Void
   ) throws(DrillError) -> [Outcome] {
     narrate("hiccups: a \(hiccup.rawValue) of \(length.readable) under \(agent.name)")
-    let lab = try HiccupLab(agent: agent, plan: plan, workspace: workspace)
-    defer { lab.tearDown() }
-    let bench: Bench = lab.bench
-    lab.awaitReplication()
-    let changes: Int = agent.stateChanges(on: bench.beta)
+    let (cluster, connections) = try Hiccup.loadedCluster(agent: agent, plan: plan, workspace: workspace)
+    defer { cluster.tearDown() }
+    cluster.awaitReplication(of: connections)
+    let changes: Int = agent.stateChanges(on: cluster.beta)
     let processors = try ProcessorWatch(before: Precedence.hosts)
     defer { _ = try? processors.stop() }
     var probers: [Prober] = []
     defer { for prober in probers { _ = try? prober.stop() } }
-    for address in HiccupLab.addresses {
+    for address in Hiccup.addresses {
       var asking = Prober.Plan()
       asking.address = address
-      probers.append(try Prober(in: bench.lab.clientNamespace, plan: asking))
+      probers.append(try Prober(in: cluster.lab.clientNamespace, plan: asking))
     }
-    bench.expect("new connections to be served") { probers.allSatisfy(\.isAnswered) }
+    cluster.expect("new connections to be served") { probers.allSatisfy(\.isAnswered) }
 
     let begin: Instant = MonotonicClock.now
-    try lab.inflict(hiccup, for: length)
-    lab.awaitReturn()
-    bench.expect("new connections to be served again") { probers.allSatisfy(\.isAnswered) }
+    try cluster.inject(hiccup.fault(on: cluster.alpha), for: length)
+    cluster.awaitReturn()
+    cluster.expect("new connections to be served again") { probers.allSatisfy(\.isAnswered) }
     MonotonicClock.sleep(for: interval * 3)
     let logs: [ClientLog] = try probers.map { (prober: Prober) throws(DrillError) in try prober.stop() }
-    let (answers, machine): (AnswerLog, Lateness) = (try bench.finish().answers, try processors.stop())
+    let (answers, machine): (AnswerLog, Lateness) = (try cluster.finish().answers, try processors.stop())
     // A successor that wrongly thinks the move final resets the clients only now.
     MonotonicClock.sleep(until: begin + GroupSettings.defaultRideThrough + interval * 5)
-    let ends: [OpenConnections.End] = lab.connections.finish()
-    if !bench.problems.isEmpty || ends.finished < lab.connections.count {
-      narrate((bench.problems + bench.logTails(lines: 25)).joined(separator: "\n"))
+    let ends: [Load.End] = connections.finish()
+    if !cluster.problems.isEmpty || ends.finished < connections.count {
+      narrate((cluster.problems + cluster.logTails(lines: 25)).joined(separator: "\n"))
     }
-    let newChanges: Int = agent.stateChanges(on: bench.beta) - changes
+    let newChanges: Int = agent.stateChanges(on: cluster.beta) - changes
     let watched: AnswerLog = answers.within(begin - answers.period..<MonotonicClock.now)
-    return zip(HiccupLab.addresses, logs).map { address, log in
+    return zip(Hiccup.addresses, logs).map { address, log in
       var measurement = Measurement(client: log, answers: watched, partition: nil, machine: machine)
-      (measurement.problems, measurement.stateChanges) = (bench.problems, newChanges)
-      measurement.arrival = log.firstAnswer(of: bench.beta.number, after: begin).map { $0 - begin }
+      (measurement.problems, measurement.stateChanges) = (cluster.problems, newChanges)
+      measurement.arrival = log.firstAnswer(of: cluster.beta.number, after: begin).map { $0 - begin }
       // The bystander would count the return of a paused master too.
       measurement.takeovers = measurement.arrival == nil ? 0 : 1
       return Outcome(
@@ -150,7 +149,7 @@ package struct HiccupMeasurement: Sendable {
 
   /// - Parameter budget: Nil for a row that is there for comparison.
   private static func finding(_ title: String, _ outcome: Outcome, _ budget: Budget?) -> Finding {
-    let all: Int = OpenConnections.perAddress
+    let all: Int = Load.perAddress
     let verdict: Verdict? = budget?.verdict(on: [outcome.measurement])
     let passed: Bool? =
       switch verdict {
@@ -161,7 +160,7 @@ package struct HiccupMeasurement: Sendable {
       }
     var figures: [String: Double] = ["outage": outcome.measurement.outage.milliseconds]
     figures["arrival"] = outcome.measurement.arrival?.milliseconds
-    for kind in OpenConnections.Kind.allCases {
+    for kind in Load.Kind.checked {
       figures[kind.rawValue] = Double(outcome.ends.filter { $0.kind == kind }.finished)
     }
     let move: String = outcome.measurement.arrival == nil ? "no move" : "beta stood in"

@@ -27,39 +27,43 @@ package struct HiccupSoak: Sendable {
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    let lab = try HiccupLab(agent: agent, plan: plan, turns: Self.turns, workspace: workspace)
-    defer { lab.tearDown() }
-    let (bench, connections): (Bench, OpenConnections) = (lab.bench, lab.connections)
+    let (cluster, connections) = try Hiccup.loadedCluster(
+      agent: agent,
+      plan: plan,
+      turns: Self.turns,
+      workspace: workspace
+    )
+    defer { cluster.tearDown() }
     // The bystander would keep every one of its questions.
-    _ = try bench.finish()
-    let changes: Int = agent.stateChanges(on: bench.beta)
+    _ = try cluster.finish()
+    let changes: Int = agent.stateChanges(on: cluster.beta)
     narrate("hiccups: \(connections.count) connections stay open for \(duration.readable)")
     let end: Instant = MonotonicClock.now + duration
     var (told, broken): (Set<Substring>, Int) = ([], 0)
     var timeouts: [TimeoutReport] = []
     while MonotonicClock.now < end {
       MonotonicClock.sleep(until: min(MonotonicClock.now + Self.period, end))
-      if let timeout = (try? agent.client(of: bench.alpha).status())?.timeout { timeouts.append(timeout) }
-      let events: [LoggedEvent] = lab.rideThroughEvents + bench.lab.hosts.flatMap { timeoutEvents(on: $0) }
+      if let timeout = (try? agent.client(of: cluster.alpha).status())?.timeout { timeouts.append(timeout) }
+      let events: [LoggedEvent] = cluster.rideThroughEvents + cluster.hosts.flatMap { timeoutEvents(on: $0) }
       for event in events.map(\.line) where told.insert(event).inserted { narrate("hiccups: \(event)") }
       guard connections.ends.count > broken else { continue }
       broken = connections.ends.count
-      narrate((["hiccups: \(broken) connections are broken"] + bench.logTails(lines: 40)).joined(separator: "\n"))
+      narrate((["hiccups: \(broken) connections are broken"] + cluster.logTails(lines: 40)).joined(separator: "\n"))
     }
-    let ends: [OpenConnections.End] = connections.finish()
-    let terms: Int = agent.stateChanges(on: bench.beta) - changes
+    let ends: [Load.End] = connections.finish()
+    let terms: Int = agent.stateChanges(on: cluster.beta) - changes
     let finding = Finding(
       subject: "open for \(duration.readable)",
-      measured: "\(ends.summary(of: connections.count)); hiccups ridden through: \(lab.returns), "
-        + "final failovers: \(lab.finalMoves), new terms: \(terms)",
+      measured: "\(ends.summary(of: connections.count)); hiccups ridden through: \(cluster.returns), "
+        + "final failovers: \(cluster.finalMoves), new terms: \(terms)",
       budget: "all finish",
       passed: ends.finished == connections.count,
       figures: [
         "finished": Double(ends.finished), "broken": Double(connections.count - ends.finished),
-        "riddenThrough": Double(lab.returns), "final": Double(lab.finalMoves), "terms": Double(terms),
+        "riddenThrough": Double(cluster.returns), "final": Double(cluster.finalMoves), "terms": Double(terms),
       ]
     )
-    return [finding] + adaptation(timeouts, changes: timeoutEvents(on: bench.alpha))
+    return [finding] + adaptation(timeouts, changes: timeoutEvents(on: cluster.alpha))
   }
 
   private func timeoutEvents(on host: Host) -> [LoggedEvent] { agent.loggedEvents(on: host).matching("timeout") }

@@ -42,24 +42,27 @@ struct PowerFailure {
   }
 
   private func measure(_ agent: Baton, _ workspace: Workspace) throws(DrillError) -> Outcome {
-    let lab = try HiccupLab(agent: agent, plan: ClusterPlan(interval: interval), workspace: workspace)
-    defer { lab.tearDown() }
-    let bench: Bench = lab.bench
-    lab.awaitReplication()
-    let pinger = try Pinger(in: bench.lab.clientNamespace)
+    let (cluster, connections) = try Hiccup.loadedCluster(
+      agent: agent,
+      plan: ClusterPlan(interval: interval),
+      workspace: workspace
+    )
+    defer { cluster.tearDown() }
+    cluster.awaitReplication(of: connections)
+    let pinger = try Pinger(in: cluster.lab.clientNamespace)
     defer { _ = try? pinger.stop() }
     // Just after a heartbeat: the worst moment, and the same one for both builds.
-    try HeartbeatTap.waitForHeartbeat(of: bench.alpha, in: bench.lab, atMost: interval * 2)
-    try bench.lab.inject(.powerOff(bench.alpha))
-    bench.expect([bench.beta])
+    try HeartbeatTap.waitForHeartbeat(of: cluster.alpha, in: cluster.lab, atMost: interval * 2)
+    try cluster.inject(.powerOff(cluster.alpha))
+    cluster.expect([cluster.beta])
     MonotonicClock.sleep(for: .milliseconds(100))
-    guard let outage = try pinger.stop(), bench.problems.isEmpty else {
-      throw DrillError("move", Lab.virtualAddress, (bench.problems + bench.logTails()).joined(separator: "\n"))
+    guard let outage = try pinger.stop(), cluster.problems.isEmpty else {
+      throw cluster.failedMove
     }
-    let waiting: Int = OpenConnections.perKind * HiccupLab.addresses.count
+    let waiting: Int = Load.perKind * Hiccup.addresses.count
     var resets: [Instant] = []
     let areAllTold: Bool = MonotonicClock.wait(atMost: GroupSettings.defaultRideThrough * 2, every: .milliseconds(50)) {
-      resets = lab.connections.ends.filter { $0.kind == .waiting }.map(\.time)
+      resets = connections.ends.filter { $0.kind == .waiting }.map(\.time)
       return resets.count == waiting
     }
     return Outcome(

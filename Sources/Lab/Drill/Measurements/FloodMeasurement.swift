@@ -81,30 +81,30 @@ package struct FloodMeasurement: Sendable {
 
   private func flood(_ kind: FloodKind, _ plan: ClusterPlan, _ workspace: Workspace) throws(DrillError) -> Outcome {
     // Agents that have lost a lease hold back for a while, so each flood has new ones.
-    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
-    defer { bench.tearDown() }
-    try bench.settle()
-    let hosts = bench.lab.hosts
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { cluster.tearDown() }
+    try cluster.settle()
+    let hosts = cluster.hosts
     var datagrams: [String: [[UInt8]]] = [:]
     for host in hosts {
-      let other = host == bench.alpha ? bench.beta : bench.alpha
-      let heartbeat = try HeartbeatTap.record(from: kind == .reflected ? host : other, in: bench.lab)
+      let other = host == cluster.alpha ? cluster.beta : cluster.alpha
+      let heartbeat = try HeartbeatTap.record(from: kind == .reflected ? host : other, in: cluster.lab)
       datagrams[host.addresses[0]] = kind.datagrams(from: heartbeat)
     }
     if kind == .formerReplay {
       for host in hosts {
-        bench.agents[host.number].end()
-        try bench.restartAgent(on: host)
+        try cluster.daemon(on: host).end()
+        try cluster.start(on: host)
       }
-      try bench.settle()
+      try cluster.settle()
     }
     let before = hosts.map { (changes: agent.stateChanges(on: $0), event: lastEvent(of: $0)) }
-    let families = bench.agents.map(\.family)
+    let families = cluster.orderedDaemons.map(\.family)
     let used = families.map(ResourceUse.processorTime)
     let began = MonotonicClock.now
     let processors = try ProcessorWatch(before: Precedence.realtimeAgents)
     let sent = Result { () throws(DrillError) in
-      try Flood.send(datagrams, rate: kind == .nothing ? 0 : rate, for: duration, in: bench.lab)
+      try Flood.send(datagrams, rate: kind == .nothing ? 0 : rate, for: duration, in: cluster.lab)
     }
     let (pause, flood) = (try processors.stop().longest, try sent.get())
     let span = (MonotonicClock.now - began).milliseconds * 1_000_000

@@ -2,6 +2,7 @@
 
 import Base
 import Election
+import Glibc
 import Settings
 import Testbed
 
@@ -48,34 +49,27 @@ package struct LeaseMeasurement: Sendable {
 
   // MARK: - The parts
 
-  private func bench(gate: Bool, _ workspace: Workspace) throws(DrillError) -> Bench {
+  private func settledCluster(gate: Bool, _ workspace: Workspace) throws(DrillError) -> Cluster<ClusterPlan> {
     var plan = ClusterPlan(interval: interval)
     plan.gate = gate
-    let bench = try Bench(
+    return try Cluster(
       agent: agent,
       plan: plan,
       workspace: workspace,
       number: gate ? 0 : 1,
       fallbackService: fallbackService
-    )
-    do throws(DrillError) {
-      try bench.settle()
-    } catch {
-      bench.tearDown()
-      throw error
-    }
-    return bench
+    ).settled()
   }
 
   private func connection(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> Finding {
     // Heartbeats come no later than the interval: these are so many renewals at least.
     let span = interval * renewals
     narrate("lease: one connection with a request every millisecond, for \(span.readable)")
-    let bench = try bench(gate: true, workspace)
-    defer { bench.tearDown() }
-    let service = bench.services[bench.alpha.number]
+    let cluster = try settledCluster(gate: true, workspace)
+    defer { cluster.tearDown() }
+    let service: Service = try cluster.service(on: cluster.alpha)
     let before = service.retransmissions
-    let connection = try StandingConnection.hold(in: bench.lab.clientNamespace, for: span)
+    let connection = try Self.ask(for: span, from: cluster.lab.clientNamespace)
     let server = service.retransmissions - before
     return Finding(
       subject: "connection, \(renewals) renewals",
@@ -86,6 +80,34 @@ package struct LeaseMeasurement: Sendable {
     )
   }
 
+  /// The fate of a connection that carried a request every millisecond.
+  private struct Conversation: Sendable {
+    var answers: Int = 0
+    var retransmissions: Int = 0
+    /// Why the connection ended early; nil if it did not.
+    var end: String?
+  }
+
+  private static func ask(for span: Duration, from namespace: String) throws(DrillError) -> Conversation {
+    try Worker.result(in: namespace, realtimePriority: 20) { () throws(DrillError) in
+      let connection = try Connection(to: Lab.virtualAddress, mode: .blocking(.seconds(5)))
+      var result = Conversation()
+      var next: Instant = MonotonicClock.now
+      let deadline: Instant = next + span
+      while result.end == nil, next < deadline {
+        MonotonicClock.sleep(until: next)
+        next = MonotonicClock.now + .milliseconds(1)
+        switch connection.sendRequest() ? connection.receive() : -1 {
+        case 0: result.end = "closed by the server"
+        case ..<0: result.end = errno == EAGAIN ? "no answer for 5 s" : String(cString: strerror(errno))
+        default: result.answers += 1
+        }
+      }
+      result.retransmissions = connection.retransmissions
+      return result
+    }
+  }
+
   private func throughput(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> Finding {
     let (subject, budget) = ("throughput with the gate", "≥ 97 % of without it")
     guard let wrk = Tool.find("wrk") else {
@@ -93,9 +115,9 @@ package struct LeaseMeasurement: Sendable {
     }
     var rates: [(with: Double, without: Double)] = []
     while rates.count < rounds {
-      let with = try bench(gate: true, workspace)
+      let with = try settledCluster(gate: true, workspace)
       defer { with.tearDown() }
-      let without = try bench(gate: false, workspace)
+      let without = try settledCluster(gate: false, workspace)
       defer { without.tearDown() }
       for number in 0..<min(Self.roundsPerLab, rounds - rates.count) {
         // Each is first as often as the other: what the machine does meanwhile falls on both.
@@ -120,10 +142,10 @@ package struct LeaseMeasurement: Sendable {
     )
   }
 
-  /// How many requests a second the service of a bench answers.
-  private func rate(_ wrk: String, _ bench: Bench) throws(DrillError) -> Double {
+  /// How many requests a second the service of a cluster answers.
+  private func rate(_ wrk: String, _ cluster: Cluster<ClusterPlan>) throws(DrillError) -> Double {
     let said = try Tool.run([
-      "ip", "netns", "exec", bench.lab.clientNamespace, wrk, "--threads", "1", "--connections", "32",
+      "ip", "netns", "exec", cluster.lab.clientNamespace, wrk, "--threads", "1", "--connections", "32",
       "--duration", "\(max(round.nanoseconds / 1_000_000_000, 1))s", "http://\(Lab.virtualAddress)/",
     ])
     let line = said.split(separator: "\n").first { $0.hasPrefix("Requests/sec:") }

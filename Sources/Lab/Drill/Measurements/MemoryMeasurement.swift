@@ -34,45 +34,45 @@ package struct MemoryMeasurement: Sendable {
     // Long enough that a busy machine brings no failover into the figures.
     var plan = ClusterPlan(interval: .milliseconds(300))
     (plan.probes, plan.preempt) = (false, false)
-    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
-    defer { bench.tearDown() }
-    try bench.settle()
-    let pids: [Int] = bench.lab.hosts.compactMap { try? agent.client(of: $0).status().lease?.agent }
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { cluster.tearDown() }
+    try cluster.settle()
+    let pids: [Int] = cluster.hosts.compactMap { try? agent.client(of: $0).status().lease?.agent }
     guard pids.count == 2 else { throw DrillError("ask", "the agents", "no answer") }
     var findings: [Finding] = []
     for round in 1...2 {
       narrate("memory: round \(round) of \(operations) handovers, reloads and reports")
       let before: [Memory] = pids.map(Memory.init)
-      try operate(bench)
-      for host in bench.lab.hosts {
+      try operate(cluster)
+      for host in cluster.hosts {
         findings.append(growth(of: host, in: round, from: before[host.number], to: Memory(of: pids[host.number])))
       }
     }
     narrate("memory: a report over \(files) MiB of journal")
-    return findings + [try reportOverFullJournal(on: bench.alpha, pid: pids[0])]
+    return findings + [try reportOverFullJournal(on: cluster.alpha, pid: pids[0])]
   }
 
   /// Of fifty operations one is a report and nine are reloads, on both hosts.
-  private func operate(_ bench: Bench) throws(DrillError) {
+  private func operate(_ cluster: Cluster<ClusterPlan>) throws(DrillError) {
     for number in 1...operations {
       if number % 50 == 0 {
-        for host in bench.lab.hosts { _ = try agent.report(on: host) }
+        for host in cluster.hosts { _ = try agent.report(on: host) }
       } else if number % 5 == 0 {
-        for process in bench.agents { process.signal(SIGHUP) }
+        for process in cluster.orderedDaemons { process.signal(SIGHUP) }
         MonotonicClock.sleep(for: .milliseconds(20))
       } else {
-        try handOver(bench)
+        try handOver(cluster)
       }
     }
     MonotonicClock.sleep(for: .seconds(1))
   }
 
   /// Moves the group to whichever host does not have it. That is refused until the last move is over.
-  private func handOver(_ bench: Bench) throws(DrillError) {
+  private func handOver(_ cluster: Cluster<ClusterPlan>) throws(DrillError) {
     var refusal: String = ""
     let isDone: Bool = MonotonicClock.wait(atMost: .seconds(30), every: .milliseconds(5)) {
       do throws(ControlError) {
-        _ = try agent.client(of: bench.alpha).handover(group: ClusterPlan.groupName(0))
+        _ = try agent.client(of: cluster.alpha).handover(group: ClusterPlan.groupName(0))
         return true
       } catch {
         refusal = "\(error)"

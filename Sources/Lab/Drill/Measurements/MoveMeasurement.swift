@@ -1,7 +1,6 @@
 // How long a planned move leaves the VIP unserved. Two builds take turns, so that the machine's load meets both alike.
 
 import Base
-import Glibc
 import Testbed
 
 package struct MoveMeasurement: Sendable {
@@ -33,21 +32,21 @@ package struct MoveMeasurement: Sendable {
     defer { Precedence.take(0) }
     var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    var (benches, watches): ([Bench], [MoveWatch]) = ([], [])
-    defer { for bench in benches { bench.tearDown() } }
+    var (clusters, watches): ([Cluster<ClusterPlan>], [MoveWatch]) = ([], [])
+    defer { for cluster in clusters { cluster.tearDown() } }
     for (lab, agent) in agents.enumerated() {
-      let bench = try Bench(
+      let cluster = try Cluster(
         agent: agent,
         plan: plan,
         workspace: workspace,
         number: lab,
         fallbackService: fallbackService
       )
-      benches.append(bench)
-      try bench.settle()
+      clusters.append(cluster)
+      try cluster.settle()
       // The bystander's questions would compete with the moves.
-      _ = try bench.watch.stop()
-      watches.append(try MoveWatch(in: bench.lab))
+      _ = try cluster.finish()
+      watches.append(try MoveWatch(in: cluster.lab))
     }
     var findings: [Finding] = []
     for move in Move.allCases {
@@ -55,7 +54,7 @@ package struct MoveMeasurement: Sendable {
       narrate("moves: \(count) \(move.rawValue)s with each build")
       var gaps: [[Duration]] = agents.map { _ in [] }
       for round in 0..<count {
-        for lab in agents.indices.shuffled() { gaps[lab].append(try measure(move, round, benches[lab], watches[lab])) }
+        for lab in agents.indices.shuffled() { gaps[lab].append(try measure(move, round, clusters[lab], watches[lab])) }
       }
       findings += zip(["baton", "baseline"], gaps).map { Self.finding("\(move.rawValue), \($0)", $1) }
       guard gaps.count == 2 else { continue }
@@ -64,21 +63,21 @@ package struct MoveMeasurement: Sendable {
     return findings
   }
 
-  private func measure(_ move: Move, _ round: Int, _ bench: Bench, _ watch: MoveWatch) throws(DrillError) -> Duration {
+  private func measure(_ move: Move, _ round: Int, _ cluster: Cluster<ClusterPlan>, _ watch: MoveWatch)
+    throws(DrillError) -> Duration
+  {
     defer { MonotonicClock.sleep(for: Self.pause) }
     guard move == .handover else {
-      let agent: ChildProcess = bench.agents[bench.alpha.number]
-      agent.signal(SIGTERM)
-      guard agent.waitForEnd(atMost: .seconds(10)) else { throw DrillError("stop", "alpha's agent", "it still runs") }
-      return try watch.gap(from: bench.beta, to: bench.alpha) { () throws(DrillError) in
-        try bench.restartAgent(on: bench.alpha)
+      try cluster.stop(cluster.alpha)
+      return try watch.gap(from: cluster.beta, to: cluster.alpha) { () throws(DrillError) in
+        try cluster.start(on: cluster.alpha)
       }
     }
-    let (old, new): (Host, Host) = (bench.lab.hosts[round % 2], bench.lab.hosts[1 - round % 2])
+    let (old, new): (Host, Host) = (cluster.hosts[round % 2], cluster.hosts[1 - round % 2])
     var request: Worker?
     let gap: Result<Duration, DrillError> = Result { () throws(DrillError) in
       try watch.gap(from: old, to: new) { () throws(DrillError) in
-        request = try Worker { [agent = bench.agent] () throws(DrillError) in try agent.handOver(from: old, to: new) }
+        request = try Worker { [agent = cluster.agent] () throws(DrillError) in try agent.handOver(from: old, to: new) }
       }
     }
     // A refusal explains why no move was seen.

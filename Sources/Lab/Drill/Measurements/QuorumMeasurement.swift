@@ -79,12 +79,18 @@ package struct QuorumMeasurement: Sendable {
     for etcd in [etcd, nil] {
       var plan = ClusterPlan(interval: interval)
       (plan.hasWitness, plan.etcd) = (true, etcd)
-      let bench = try Bench(agent: agent, plan: plan, size: 3, workspace: workspace, fallbackService: fallbackService)
-      defer { bench.tearDown() }
-      try bench.settle()
+      let cluster = try Cluster(
+        agent: agent,
+        plan: plan,
+        size: 3,
+        workspace: workspace,
+        fallbackService: fallbackService
+      )
+      defer { cluster.tearDown() }
+      try cluster.settle()
       // Announcements go on for some seconds.
       MonotonicClock.sleep(for: .seconds(8))
-      uses.append(ResourceUse.measure(bench.agents[bench.alpha.number].family, for: duration))
+      uses.append(ResourceUse.measure(try cluster.daemon(on: cluster.alpha).family, for: duration))
     }
     let text = uses.map {
       "\(ResourceUse.hundredths($0.share)) % of a core, \(ResourceUse.hundredths($0.memory)) MiB resident"
@@ -123,63 +129,63 @@ package struct QuorumMeasurement: Sendable {
     // As on machines of their own.
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
-    let bench = try Bench(
+    let cluster = try Cluster(
       agent: agent,
       plan: plan,
       size: hosts,
       workspace: workspace,
       fallbackService: fallbackService
     )
-    defer { bench.tearDown() }
-    try bench.settle()
+    defer { cluster.tearDown() }
+    try cluster.settle()
     // The first host has begun with etcd's word, and gives it back once both have agreed for two seconds.
     if plan.etcd != nil { MonotonicClock.sleep(for: .seconds(4)) }
     MonotonicClock.sleep(for: delay)
-    let changes = agent.stateChanges(on: bench.alpha)
-    var measurement = try bench.measure(restingFor: interval * 4 + .milliseconds(500)) { () throws(DrillError) in
-      try perform(event, bench, agent)
+    let changes = agent.stateChanges(on: cluster.alpha)
+    var measurement = try cluster.measure(restingFor: interval * 4 + .milliseconds(500)) { () throws(DrillError) in
+      try perform(event, cluster, agent)
     }
-    if movesNothing(event) { measurement.stateChanges = abs(agent.stateChanges(on: bench.alpha) - changes) }
+    if movesNothing(event) { measurement.stateChanges = abs(agent.stateChanges(on: cluster.alpha) - changes) }
     return measurement
   }
 
-  private func perform(_ event: Event, _ bench: Bench, _ agent: any FailoverAgent) throws(DrillError) {
-    let (alpha, beta, witness) = (bench.alpha, bench.beta, bench.lab.hosts[bench.lab.hosts.count - 1])
+  private func perform(_ event: Event, _ cluster: Cluster<ClusterPlan>, _ agent: any FailoverAgent) throws(DrillError) {
+    let (alpha, beta, witness) = (cluster.alpha, cluster.beta, cluster.hosts[cluster.hosts.count - 1])
     func cut(_ ways: [(Host, Host)]) throws(DrillError) {
       // A pair has no witness to be cut from.
-      for (from, to) in ways where from != to { try bench.lab.inject(.oneWay(from: from, to: to)) }
+      for (from, to) in ways where from != to { try cluster.inject(.oneWay(from: from, to: to)) }
     }
     switch event {
-    case .powerOff: try bench.lab.inject(.powerOff(alpha))
+    case .powerOff: try cluster.inject(.powerOff(alpha))
     case .masterAlone: try cut([(alpha, beta), (beta, alpha), (alpha, witness), (witness, alpha)])
     case .standbyAlone: try cut([(beta, alpha), (alpha, beta), (beta, witness), (witness, beta)])
     case .betweenBoth: try cut([(alpha, beta), (beta, alpha)])
     case .oneWay: try cut([(alpha, beta), (alpha, witness)])
-    case .witnessDies: bench.agents[witness.number].kill(.everything)
+    case .witnessDies: try cluster.inject(.kill(witness))
     case .witnessReturns:
-      bench.agents[witness.number].kill(.everything)
+      try cluster.inject(.kill(witness))
       MonotonicClock.sleep(for: interval * 5)
-      try bench.restartAgent(on: witness)
+      try cluster.start(on: witness)
     case .twoDie:
-      bench.agents[witness.number].kill(.everything)
+      try cluster.inject(.kill(witness))
       MonotonicClock.sleep(for: interval * 5)
-      try bench.lab.inject(.powerOff(alpha))
+      try cluster.inject(.powerOff(alpha))
       MonotonicClock.sleep(for: interval * 5)
-      bench.expect([])
-      try bench.restartAgent(on: witness)
+      cluster.expect([])
+      try cluster.start(on: witness)
     case .loss:
-      try bench.lab.inject(.loss(percent: 30))
+      try cluster.inject(.loss(percent: 30))
       MonotonicClock.sleep(for: duration)
     case .handover: try agent.handOver(from: alpha, to: beta)
-    case .stop: bench.agents[alpha.number].signal(SIGTERM)
-    case .failedProbe: try bench.services[alpha.number].failHealthCheck()
-    case .etcdAway: return try outlastEtcd(bench)
+    case .stop: try cluster.inject(.stop(alpha))
+    case .failedProbe: try cluster.inject(.failHealthCheck(alpha))
+    case .etcdAway: return try outlastEtcd(cluster)
     case .leaderDies, .leaderHangs, .slowEtcd:
       guard let etcd else { return }
-      let family = bench.agents[witness.number].family
+      let family = try cluster.daemon(on: witness).family
       let leader = try Etcd(plan: etcd, host: witness).leader(among: family)
-      if event == .slowEtcd { return try loseStandby(bench, besides: family.filter { $0.name == "etcd" }) }
-      try bench.lab.inject(.powerOff(beta))
+      if event == .slowEtcd { return try loseStandby(cluster, besides: family.filter { $0.name == "etcd" }) }
+      try cluster.inject(.powerOff(beta))
       MonotonicClock.sleep(for: interval * 10)
       leader.signal(event == .leaderDies ? SIGKILL : SIGSTOP)
       // By then the others have another leader, and the lease that it knew would be over.
@@ -188,23 +194,23 @@ package struct QuorumMeasurement: Sendable {
     guard agent is Baton else { return MonotonicClock.sleep(for: interval * 10) }
     if movesNothing(event) {
       MonotonicClock.sleep(for: interval * 5)
-      bench.expect([alpha])
+      cluster.expect([alpha])
     } else {
-      bench.expect([beta])
+      cluster.expect([beta])
     }
   }
 
   /// Nothing happens without etcd, or nobody answers until it is back.
-  private func outlastEtcd(_ bench: Bench) throws(DrillError) {
-    let members = bench.agents[bench.lab.hosts.count - 1].family.filter { $0.name == "etcd" }
+  private func outlastEtcd(_ cluster: Cluster<ClusterPlan>) throws(DrillError) {
+    let members = try cluster.daemon(on: cluster.hosts[cluster.hosts.count - 1]).family.filter { $0.name == "etcd" }
     guard !members.isEmpty else { throw DrillError("find", "etcd", "it does not run") }
-    let answering = dropsWithoutEtcd ? [] : [bench.alpha]
-    for member in members { member.signal(SIGSTOP) }
-    if dropsWithoutEtcd { bench.expect(answering) }
+    let answering = dropsWithoutEtcd ? [] : [cluster.alpha]
+    members.freeze()
+    if dropsWithoutEtcd { cluster.expect(answering) }
     MonotonicClock.sleep(for: duration)
-    bench.expect(answering)
-    for member in members { member.signal(SIGCONT) }
-    bench.expect([bench.alpha])
+    cluster.expect(answering)
+    members.thaw(parentsFirst: true)
+    cluster.expect([cluster.alpha])
   }
 
   private var dropsWithoutEtcd: Bool { etcd?.onLoss == "drop" }
@@ -213,15 +219,15 @@ package struct QuorumMeasurement: Sendable {
   private func movesNothing(_ event: Event) -> Bool { event.movesNothing && !(event == .etcdAway && dropsWithoutEtcd) }
 
   /// The standby's host loses power while etcd is held up again and again.
-  private func loseStandby(_ bench: Bench, besides members: [ProcessIdentity]) throws(DrillError) {
+  private func loseStandby(_ cluster: Cluster<ClusterPlan>, besides members: [ProcessIdentity]) throws(DrillError) {
     for step in 0..<100 {
-      for member in members { member.signal(SIGSTOP) }
-      if step == 10 { try bench.lab.inject(.powerOff(bench.beta)) }
+      members.freeze()
+      if step == 10 { try cluster.inject(.powerOff(cluster.beta)) }
       MonotonicClock.sleep(for: .milliseconds(30))
-      for member in members { member.signal(SIGCONT) }
+      members.thaw(parentsFirst: true)
       MonotonicClock.sleep(for: .milliseconds(20))
     }
-    bench.expect([bench.alpha])
+    cluster.expect([cluster.alpha])
   }
 
   /// The longest median outage that is accepted.

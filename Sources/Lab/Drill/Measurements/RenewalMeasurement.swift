@@ -52,17 +52,17 @@ package struct RenewalMeasurement: Sendable {
     )
     var plan = ClusterPlan(interval: interval)
     plan.fixTimeout()
-    let bench: Bench = try settledBench(agent, plan, workspace)
-    defer { bench.tearDown() }
-    let nft: [String] = ["ip", "netns", "exec", bench.alpha.namespace, "timeout", "20", "nft"]
-    let before: Int = lostLeases(bench)
+    let cluster: Cluster<ClusterPlan> = try settledCluster(agent, plan, workspace)
+    defer { cluster.tearDown() }
+    let nft: [String] = ["ip", "netns", "exec", cluster.alpha.namespace, "timeout", "20", "nft"]
+    let before: Int = lostLeases(cluster)
     var listed: Int = 0
     for _ in 0..<Self.rounds {
       try Tool.run(nft + ["-f", path])
       if (try? Tool.run(nft + ["list", "ruleset"])) != nil { listed += 1 }
     }
     MonotonicClock.sleep(for: interval * 3)
-    let lost: Int = lostLeases(bench) - before
+    let lost: Int = lostLeases(cluster) - before
     return Finding(
       subject: "another table with \(Self.addresses) addresses",
       measured: "\(lost) leases lost, \(listed) of \(Self.rounds) listings ended",
@@ -72,8 +72,8 @@ package struct RenewalMeasurement: Sendable {
     )
   }
 
-  private func lostLeases(_ bench: Bench) -> Int {
-    agent.loggedEvents(on: bench.alpha).matching("transition", ["from": "master"]).count
+  private func lostLeases(_ cluster: Cluster<ClusterPlan>) -> Int {
+    agent.loggedEvents(on: cluster.alpha).matching("transition", ["from": "master"]).count
   }
 
   private func idle(
@@ -84,9 +84,9 @@ package struct RenewalMeasurement: Sendable {
     _ narrate: (String) -> Void
   ) throws(DrillError) -> Finding {
     narrate("renewal: \(name) is idle for \(duration.readable)")
-    let bench: Bench = try settledBench(agent, ClusterPlan(interval: interval), workspace)
-    defer { bench.tearDown() }
-    let uses: [ResourceUse] = ResourceUse.measure(on: bench, for: duration)
+    let cluster: Cluster<ClusterPlan> = try settledCluster(agent, ClusterPlan(interval: interval), workspace)
+    defer { cluster.tearDown() }
+    let uses: [ResourceUse] = ResourceUse.measure(on: cluster, for: duration)
     let parts: [String] = uses.map { "\($0.role) \(ResourceUse.hundredths($0.processorPercent)) %" }
     return Finding(
       subject: "idle, \(name) at \(interval.readable)",
@@ -97,18 +97,12 @@ package struct RenewalMeasurement: Sendable {
     )
   }
 
-  private func settledBench(_ agent: any FailoverAgent, _ plan: ClusterPlan, _ workspace: Workspace) throws(DrillError)
-    -> Bench
+  private func settledCluster(_ agent: any FailoverAgent, _ plan: ClusterPlan, _ workspace: Workspace)
+    throws(DrillError)
+    -> Cluster<ClusterPlan>
   {
     var plan: ClusterPlan = plan
     plan.probes = false
-    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
-    do throws(DrillError) {
-      try bench.settle()
-    } catch {
-      bench.tearDown()
-      throw error
-    }
-    return bench
+    return try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService).settled()
   }
 }

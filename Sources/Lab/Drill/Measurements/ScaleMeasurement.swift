@@ -60,17 +60,15 @@ package struct ScaleMeasurement: Sendable {
     var findings: [Finding] = []
     for load in loads {
       narrate("scale: \(load.title), \(duration.readable) of rest")
-      let lab = try Lab(workspace: workspace, size: hasWitness ? 3 : 2)
-      defer { lab.tearDown() }
       var plan = ClusterPlan(interval: interval)
       (plan.groups, plan.addresses, plan.probes) = (load.groups, load.addresses, false)
       plan.hasWitness = hasWitness
+      let cluster = Cluster(in: try Lab(workspace: workspace, size: hasWitness ? 3 : 2), plan: plan, agent: agent)
+      defer { cluster.tearDown() }
       let began = MonotonicClock.now
-      var agents: [ChildProcess] = []
-      defer { for agent in agents { agent.end() } }
-      for host in lab.hosts { agents.append(try agent.start(on: host, in: lab, plan: plan)) }
+      try cluster.startDaemons()
       do throws(DrillError) {
-        findings += try measure(load, Pair(lab: lab, plan: plan, agents: agents, began: began))
+        findings += try measure(load, cluster, startedAt: began)
       } catch {
         narrate("\(error)")
         let headline = String("\(error)".prefix { $0 != "\n" })
@@ -80,39 +78,33 @@ package struct ScaleMeasurement: Sendable {
     return findings
   }
 
-  /// Agents that have just been started.
-  private struct Pair {
-    let lab: Lab
-    let plan: ClusterPlan
-    let agents: [ChildProcess]
-    let began: Instant
-  }
-
-  private func measure(_ load: Load, _ pair: Pair) throws(DrillError) -> [Finding] {
-    let (alpha, beta) = (pair.lab.hosts[0], pair.lab.hosts[1])
-    let start = try time(since: pair.began, until: alpha, has: load, pair)
+  private func measure(_ load: Load, _ cluster: Cluster<ClusterPlan>, startedAt began: Instant) throws(DrillError)
+    -> [Finding]
+  {
+    let (alpha, beta) = (cluster.alpha, cluster.beta)
+    let start = try time(since: began, until: alpha, has: load, cluster)
     // Announcements go on for some seconds.
     MonotonicClock.sleep(for: .seconds(6))
-    let started = leasesLost(in: pair)
+    let started = leasesLost(in: cluster)
     var idle = 0.0
-    let lost = try leasesLost(in: pair) { idle = rest(pair.agents[0]) }
+    let lost = try leasesLost(in: cluster) { () throws(DrillError) in idle = rest(try cluster.daemon(on: alpha)) }
     let asked = MonotonicClock.now
     // It answers when no group is on its way any more.
     _ = try? agent.client(of: alpha).maintenance(on: true)
-    let handover = try time(since: asked, until: beta, has: load, pair)
+    let handover = try time(since: asked, until: beta, has: load, cluster)
     _ = try? agent.client(of: alpha).maintenance(on: false)
-    try settle(load, pair)
-    let moved = leasesLost(in: pair) - lost - started
-    let flushed = try leasesLost(in: pair) { () throws(DrillError) in
-      for host in pair.lab.hosts { try Tool.run(["ip", "netns", "exec", host.namespace, "nft", "flush", "ruleset"]) }
-      try settle(load, pair)
+    try settle(load, cluster)
+    let moved = leasesLost(in: cluster) - lost - started
+    let flushed = try leasesLost(in: cluster) { () throws(DrillError) in
+      for host in cluster.hosts { try Tool.run(["ip", "netns", "exec", host.namespace, "nft", "flush", "ruleset"]) }
+      try settle(load, cluster)
     }
     var grown = load
     if load.groups > 1 { grown.groups += 1 } else { grown.addresses += 1 }
-    let reloaded = try leasesLost(in: pair) { () throws(DrillError) in try reload(to: grown, pair) }
+    let reloaded = try leasesLost(in: cluster) { () throws(DrillError) in try reload(to: grown, cluster) }
     let off = MonotonicClock.now
-    try pair.lab.inject(.powerOff(alpha))
-    let over = try time(since: off, until: beta, has: grown, pair)
+    try cluster.inject(.powerOff(alpha))
+    let over = try time(since: off, until: beta, has: grown, cluster)
     return [
       finding("start", load, start, budget: load.start),
       Finding(
@@ -127,7 +119,7 @@ package struct ScaleMeasurement: Sendable {
       finding("nft flush ruleset", load, lost: flushed),
       finding("reload", load, lost: reloaded),
       finding("power-off", load, over, budget: load.powerOff.map { $0 + interval * 2 }),
-      finding("the kernel alone", load, try timeOfKernel(for: load, in: pair.lab), budget: nil),
+      finding("the kernel alone", load, try timeOfKernel(for: load, in: cluster.lab), budget: nil),
     ]
   }
 
@@ -161,18 +153,18 @@ package struct ScaleMeasurement: Sendable {
   }
 
   /// Gives one host after the other a file with one more address.
-  private func reload(to load: Load, _ pair: Pair) throws(DrillError) {
-    var plan = pair.plan
+  private func reload(to load: Load, _ cluster: Cluster<ClusterPlan>) throws(DrillError) {
+    var plan = cluster.plan
     (plan.groups, plan.addresses) = (load.groups, load.addresses)
-    for (host, process) in zip(pair.lab.hosts, pair.agents) {
-      try agent.configure(host, in: pair.lab, plan: plan)
+    for (host, process) in zip(cluster.hosts, cluster.orderedDaemons) {
+      try agent.configure(host, in: cluster.lab, plan: plan)
       kill(process.pid, SIGHUP)
       let isRead = MonotonicClock.wait(atMost: .seconds(60), every: .milliseconds(100)) {
         agent.loggedEvents(on: host).contains(where: \.isReload)
       }
       guard isRead else { throw DrillError("reload", host.name, "the new configuration did not come into force") }
     }
-    try settle(load, pair)
+    try settle(load, cluster)
   }
 
   /// How long `ip` takes to add as many addresses, with nothing else to do: no agent can be faster.
@@ -188,17 +180,19 @@ package struct ScaleMeasurement: Sendable {
   // MARK: Looking
 
   /// Waits until the better host has all addresses, and a moment more.
-  private func settle(_ load: Load, _ pair: Pair) throws(DrillError) {
+  private func settle(_ load: Load, _ cluster: Cluster<ClusterPlan>) throws(DrillError) {
     MonotonicClock.sleep(for: .seconds(1))
-    _ = try time(since: MonotonicClock.now, until: pair.lab.hosts[0], has: load, pair)
+    _ = try time(since: MonotonicClock.now, until: cluster.hosts[0], has: load, cluster)
     MonotonicClock.sleep(for: .seconds(2))
   }
 
-  private func time(since began: Instant, until host: Host, has load: Load, _ pair: Pair) throws(DrillError) -> Duration
+  private func time(since began: Instant, until host: Host, has load: Load, _ cluster: Cluster<ClusterPlan>)
+    throws(DrillError) -> Duration
   {
+    let daemon: ChildProcess = try cluster.daemon(on: host)
     let isThere = MonotonicClock.wait(atMost: .seconds(60)) {
       // To list thousands again and again would take a core from the agents, and the lock of the addresses.
-      routes(of: pair.agents[host.number]) >= load.total && addresses(on: host) >= load.total
+      routes(of: daemon) >= load.total && addresses(on: host) >= load.total
     }
     guard isThere else {
       let tail = Files.tail(of: agent.logPath(on: host), lines: 10).joined(separator: "\n")
@@ -220,15 +214,17 @@ package struct ScaleMeasurement: Sendable {
   }
 
   /// How often a host loses its lease while something is done.
-  private func leasesLost(in pair: Pair, _ deed: () throws(DrillError) -> Void) throws(DrillError) -> Int {
-    let before = leasesLost(in: pair)
+  private func leasesLost(in cluster: Cluster<ClusterPlan>, _ deed: () throws(DrillError) -> Void) throws(DrillError)
+    -> Int
+  {
+    let before = leasesLost(in: cluster)
     try deed()
-    return leasesLost(in: pair) - before
+    return leasesLost(in: cluster) - before
   }
 
   /// The same since the start.
-  private func leasesLost(in pair: Pair) -> Int {
-    pair.lab.hosts.flatMap { agent.loggedEvents(on: $0) }.count { (event: LoggedEvent) -> Bool in
+  private func leasesLost(in cluster: Cluster<ClusterPlan>) -> Int {
+    cluster.hosts.flatMap { agent.loggedEvents(on: $0) }.count { (event: LoggedEvent) -> Bool in
       // An event has its reason only in words.
       let reason: String = event["reason"] ?? event["cause"] ?? ""
       return event.isLeaseLoss || reason.contains("no majority")

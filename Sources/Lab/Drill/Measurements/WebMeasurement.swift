@@ -66,19 +66,19 @@ package struct WebMeasurement: Sendable {
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
-    defer { bench.tearDown() }
-    try bench.settle()
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { cluster.tearDown() }
+    try cluster.settle()
     narrate("web: nobody looks")
-    let quiet = try observe(bench) { MonotonicClock.sleep(for: duration) }
-    let server = try agent.startWeb(on: bench.alpha, workspace: workspace)
+    let quiet = try observe(cluster) { MonotonicClock.sleep(for: duration) }
+    let server = try agent.startWeb(on: cluster.alpha, workspace: workspace)
     defer { server.end() }
     MonotonicClock.sleep(for: .seconds(1))
     narrate("web: a scrape every 100 ms, 100 viewers, and bad requests as fast as they are refused")
     var said = ""
-    let busy = try observe(bench) { () throws(DrillError) in
+    let busy = try observe(cluster) { () throws(DrillError) in
       let seconds = "\(duration.components.seconds)"
-      said = try Tool.run(["ip", "netns", "exec", bench.alpha.namespace, "python3", "-c", Self.crowd, seconds])
+      said = try Tool.run(["ip", "netns", "exec", cluster.alpha.namespace, "python3", "-c", Self.crowd, seconds])
     }
     let counts = said.split { $0 == " " || $0 == "\n" }.compactMap { Double($0) }
     return [
@@ -104,25 +104,27 @@ package struct WebMeasurement: Sendable {
     var lostLeases: Int
   }
 
-  private func observe(_ bench: Bench, _ body: () throws(DrillError) -> Void) throws(DrillError) -> Observation {
-    let before = try stats(bench)
-    let terms = agent.stateChanges(on: bench.alpha)
+  private func observe(_ cluster: Cluster<ClusterPlan>, _ body: () throws(DrillError) -> Void) throws(DrillError)
+    -> Observation
+  {
+    let before = try stats(cluster)
+    let terms = agent.stateChanges(on: cluster.alpha)
     try body()
-    let after = try stats(bench)
+    let after = try stats(cluster)
     let count = after.lateness.count - before.lateness.count
     let bucket = zip(before.lateness.buckets, after.lateness.buckets).first {
       Double($1.count - $0.count) >= Double(count) * 0.99
     }
-    let events = (try? agent.client(of: bench.alpha).events(limit: ControlProtocol.maximumEventLimit)) ?? []
+    let events = (try? agent.client(of: cluster.alpha).events(limit: ControlProtocol.maximumEventLimit)) ?? []
     return Observation(
       lateness: (bucket?.1.seconds ?? .infinity) * 1000,
-      takeovers: agent.stateChanges(on: bench.alpha) - terms,
+      takeovers: agent.stateChanges(on: cluster.alpha) - terms,
       lostLeases: events.count { $0.isForcedStepDown && $0.time > before.status.time }
     )
   }
 
-  private func stats(_ bench: Bench) throws(DrillError) -> StatsReport {
-    do throws(ControlError) { return try agent.client(of: bench.alpha).stats() } catch {
+  private func stats(_ cluster: Cluster<ClusterPlan>) throws(DrillError) -> StatsReport {
+    do throws(ControlError) { return try agent.client(of: cluster.alpha).stats() } catch {
       throw DrillError("ask", "alpha", "\(error)")
     }
   }

@@ -4,6 +4,7 @@ import Base
 import CLinux
 import Glibc
 import Synchronization
+import System
 import Testbed
 
 /// Finds the longest time without an echo reply.
@@ -38,15 +39,11 @@ final class Pinger: Sendable {
     let descriptor: Int32 = socket(AF_INET, Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK, Int32(IPPROTO_ICMP))
     guard descriptor >= 0 else { throw .system("open", "a raw socket") }
     defer { close(descriptor) }
-    let address: sockaddr_in = Prober.address(of: Lab.virtualAddress)
+    let address = SocketName(IPAddress(Lab.virtualAddress) ?? IPAddress(v4: 0))
     var reply = [UInt8](repeating: 0, count: 128)
     var last: Instant?
     while !stopping.load(ordering: .relaxed) {
-      withUnsafePointer(to: address) { pointer in
-        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-          _ = sendto(descriptor, Self.request, Self.request.count, 0, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
-        }
-      }
+      _ = address.with { sendto(descriptor, Self.request, Self.request.count, 0, $0, $1) }
       let now: Instant = MonotonicClock.now
       if let last { note(last..<now) }
       while recv(descriptor, &reply, reply.count, 0) > Self.typeOffset {

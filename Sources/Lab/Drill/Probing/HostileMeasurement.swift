@@ -91,7 +91,7 @@ struct HostileMeasurement {
     var stretch = Stretch()
     let end = MonotonicClock.now + duration
     let meter = try Meter(of: process, until: end)
-    stretch.gaps = try HeartbeatTap.gaps(of: stand.host, in: stand.lab, for: duration)
+    stretch.gaps = try HeartbeatTap.gaps(of: stand.host, in: stand.cluster.lab, for: duration)
     stretch.memory = try meter.most()
     return stretch
   }

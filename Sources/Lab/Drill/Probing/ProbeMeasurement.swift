@@ -35,10 +35,10 @@ package struct ProbeMeasurement: Sendable {
       plan.manyProbes = kind.map { ClusterPlan.ManyProbes(kind: $0, count: probes) }
       let title = kind.map { "\(probes) \($0.rawValue) probes" } ?? "no probes"
       narrate("probes: \(title) in \(plan.groups) groups, \(duration.readable)")
-      let bench = try Bench(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
-      defer { bench.tearDown() }
-      try bench.settle()
-      for use in ResourceUse.measure(on: bench, for: duration) {
+      let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+      defer { cluster.tearDown() }
+      try cluster.settle()
+      for use in ResourceUse.measure(on: cluster, for: duration) {
         if kind == nil { bare[use.role] = use.processorPercent }
         let added = use.processorPercent - bare[use.role, default: 0]
         let budget = Self.budgetForThousand * Double(probes) / 1_000

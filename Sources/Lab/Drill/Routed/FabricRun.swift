@@ -41,7 +41,8 @@ struct FabricRun {
     let topology = try Topology(workspace: workspace)
     defer { topology.tearDown() }
     let fabric = try Fabric(in: topology)
-    let cluster = try TopologyCluster(file, on: fabric.hosts, agent: agent, in: topology)
+    let cluster = try Cluster(of: fabric.hosts, in: topology, plan: SharedFile(file), agent: agent)
+    try cluster.startDaemons()
     try cluster.settle()
     try awaitRoutes(toRack: 0, fabric, cluster)
     MonotonicClock.sleep(for: outbid == .asPath ? Self.settlingTime : RoutedRow.drainTime)
@@ -60,7 +61,7 @@ struct FabricRun {
     let begin: Instant = MonotonicClock.now + .seconds(1)
     MonotonicClock.sleep(until: begin + .milliseconds(300) + phase)
     switch event {
-    case .freeze: try topology.freeze(fabric.hosts[0])
+    case .freeze: try cluster.inject(.powerOff(cluster.alpha))
     case .drain: try agent.handOver(from: fabric.hosts[0], to: fabric.hosts[1])
     }
     MonotonicClock.sleep(for: Self.settlingTime)
@@ -89,8 +90,8 @@ struct FabricRun {
     return results
   }
 
-  private func awaitRoutes(toRack rack: Int, _ fabric: Fabric, _ cluster: TopologyCluster) throws(DrillError) {
-    try cluster.wait(for: "all routes to lead to \(fabric.hosts[rack].name)") {
+  private func awaitRoutes(toRack rack: Int, _ fabric: Fabric, _ cluster: Cluster<SharedFile>) throws(DrillError) {
+    try cluster.require("all routes to lead to \(fabric.hosts[rack].name)") {
       RoutedLab.virtualAddresses.allSatisfy { fabric.routes($0, toRack: rack) }
     }
   }

@@ -20,17 +20,17 @@ final class RoutedClients {
   private var processors: ProcessorWatch?
 
   /// Starts watching, and waits until the first host serves the client.
-  init(in bench: RoutedBench) throws(DrillError) {
+  init(in cluster: Cluster<RoutedPlan>) throws(DrillError) {
     do throws(DrillError) {
       for address in RoutedLab.virtualAddresses {
         var plan = Prober.Plan()
         plan.address = address
-        holders.append(try HolderWatch(of: address, in: bench.lab))
-        probers.append(try Prober(in: bench.lab.client.namespace, plan: plan))
+        holders.append(try HolderWatch(of: address, in: cluster.lab))
+        probers.append(try Prober(in: cluster.lab.client.namespace, plan: plan))
       }
-      router = try RouterWatch(on: bench.lab.router)
+      router = try RouterWatch(on: cluster.lab.router)
       processors = try ProcessorWatch(before: Precedence.hosts)
-      try bench.wait(for: "the client to be served") { areServed(by: bench.alpha) }
+      try cluster.require("the client to be served") { areServed(by: cluster.alpha) }
     } catch {
       end()
       throw error

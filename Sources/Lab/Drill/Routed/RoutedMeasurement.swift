@@ -1,7 +1,6 @@
 // What a client behind a router sees when a VIP that is announced by BGP has to move.
 
 import Base
-import Glibc
 import Settings
 import Testbed
 
@@ -50,44 +49,45 @@ package struct RoutedMeasurement: Sendable {
     _ workspace: Workspace
   ) throws(DrillError) -> [RoutedClients.Result] {
     let plan: RoutedPlan = row.plan(interval: interval)
-    let bench = try RoutedBench(agent: agent, plan: plan, router: router, workspace: workspace)
-    defer { bench.tearDown() }
-    try bench.startAgents()
-    try bench.settle()
+    let cluster = try Cluster(agent: agent, plan: plan, router: router, workspace: workspace)
+    defer { cluster.tearDown() }
+    try cluster.startDaemons()
+    try cluster.settle()
     // `settle` may have handed the group over.
     MonotonicClock.sleep(for: row == .drain ? RoutedRow.drainTime : .zero)
-    let clients = try RoutedClients(in: bench)
+    let clients = try RoutedClients(in: cluster)
     defer { clients.end() }
     var begin: Instant = MonotonicClock.now
     MonotonicClock.sleep(for: .milliseconds(300) + phase)
-    try perform(row, bench, router)
+    try perform(row, cluster, router)
     if row == .routerRestart { begin = MonotonicClock.now }
-    let successor: Host = row == .routerRestart ? bench.alpha : bench.beta
-    try bench.wait(for: "\(successor.name) to serve the client") { clients.areServed(by: successor) }
-    if row == .partition { try bench.lab.heal() }
+    let successor: Host = row == .routerRestart ? cluster.alpha : cluster.beta
+    try cluster.require("\(successor.name) to serve the client") { clients.areServed(by: successor) }
+    if row == .partition { try cluster.heal() }
     MonotonicClock.sleep(for: interval * 2 + (row == .drain ? RoutedRow.drainTime : .milliseconds(300)))
     let results: [RoutedClients.Result] = try clients.finish(since: begin, successor: successor)
-    try bench.wait(for: "all routes to lead to \(successor.name)", within: .seconds(2)) {
-      bench.lab.routeCount(to: successor) == plan.virtualAddresses.count
+    try cluster.require("all routes to lead to \(successor.name)", within: .seconds(2)) {
+      cluster.lab.routeCount(to: successor) == plan.virtualAddresses.count
     }
     return results
   }
 
-  private func perform(_ row: RoutedRow, _ bench: RoutedBench, _ router: RoutingDaemon.Kind) throws(DrillError) {
-    let master: ChildProcess? = bench.agents[bench.alpha]
+  private func perform(_ row: RoutedRow, _ cluster: Cluster<RoutedPlan>, _ router: RoutingDaemon.Kind)
+    throws(DrillError)
+  {
     switch row {
-    case .powerOff, .exabgp, .frrSpeaker, .prefixes: try bench.lab.powerOff(bench.alpha)
-    case .handover, .drain: try agent.handOver(from: bench.alpha, to: bench.beta)
-    case .stop: master?.signal(SIGTERM)
-    case .killAgent: master?.kill(.agent)
-    case .hangAgent, .hang:
-      for process in master?.processes(row == .hang ? .everything : .agent) ?? [] { process.signal(SIGSTOP) }
-    case .partition: try bench.lab.cut(bench.alpha, from: Array(bench.lab.hosts.dropFirst()))
+    case .powerOff, .exabgp, .frrSpeaker, .prefixes: try cluster.inject(.powerOff(cluster.alpha))
+    case .handover, .drain: try agent.handOver(from: cluster.alpha, to: cluster.beta)
+    case .stop: try cluster.inject(.stop(cluster.alpha))
+    case .killAgent: try cluster.inject(.kill(cluster.alpha, .agent))
+    case .hangAgent: try cluster.inject(.freeze(cluster.alpha, .agent))
+    case .hang: try cluster.inject(.freeze(cluster.alpha))
+    case .partition: try cluster.inject(.cut(cluster.alpha, from: Array(cluster.hosts.dropFirst())))
     case .routerRestart:
-      try bench.stopRouter()
+      try cluster.lab.stopRouter()
       // Long enough for the speaker's retries to slow down.
       MonotonicClock.sleep(for: .seconds(2))
-      try bench.startRouter(router)
+      try cluster.startRouter(router)
     }
   }
 
@@ -98,20 +98,20 @@ package struct RoutedMeasurement: Sendable {
     _ workspace: Workspace
   ) throws(DrillError) -> Finding {
     guard other.isInstalled else { return .leftOut(subject, "not installed", budget: "") }
-    let bench = try RoutedBench(agent: agent, plan: RoutedPlan(), router: router, workspace: workspace)
-    defer { bench.tearDown() }
-    for host in bench.lab.hosts { try other.start(on: host, in: bench.lab, holdTime: RoutedRow.holdTime) }
-    try bench.wait(for: "the standby's routes") {
-      zip(RoutedLab.virtualAddresses, bench.beta.addresses).allSatisfy {
-        bench.router?.paths(to: $0).contains($1) == true
+    let cluster = try Cluster(agent: agent, plan: RoutedPlan(), router: router, workspace: workspace)
+    defer { cluster.tearDown() }
+    for host in cluster.hosts { try other.start(on: host, in: cluster.lab, holdTime: RoutedRow.holdTime) }
+    try cluster.require("the standby's routes") {
+      zip(RoutedLab.virtualAddresses, cluster.beta.addresses).allSatisfy {
+        cluster.router?.paths(to: $0).contains($1) == true
       }
     }
-    try bench.awaitRoutes(to: [bench.alpha])
-    let clients = try RoutedClients(in: bench)
+    try cluster.awaitRoutes(to: [cluster.alpha])
+    let clients = try RoutedClients(in: cluster)
     defer { clients.end() }
     let begin: Instant = MonotonicClock.now
-    try bench.lab.powerOff(bench.alpha)
-    guard MonotonicClock.wait(atMost: giveUp, until: { clients.areServed(by: bench.beta) }) else {
+    try cluster.inject(.powerOff(cluster.alpha))
+    guard MonotonicClock.wait(atMost: giveUp, until: { clients.areServed(by: cluster.beta) }) else {
       let figures: [String: Double] = ["atLeastMilliseconds": giveUp.milliseconds]
       return Finding(
         subject: subject,
@@ -121,7 +121,7 @@ package struct RoutedMeasurement: Sendable {
         figures: figures
       )
     }
-    let results: [RoutedClients.Result] = try clients.finish(since: begin, successor: bench.beta)
+    let results: [RoutedClients.Result] = try clients.finish(since: begin, successor: cluster.beta)
     let outages: [Duration] = results.map(\.outage.measured)
     return Finding(
       subject: subject,

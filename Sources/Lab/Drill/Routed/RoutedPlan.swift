@@ -4,7 +4,9 @@ import Settings
 import Testbed
 
 /// A cluster with the one group `web`, whose hosts each have the router as their peer.
-package struct RoutedPlan: Sendable {
+package struct RoutedPlan: BatonSetup, Sendable {
+  package typealias Net = RoutedLab
+
   /// How many hosts there are, a witness included.
   package var size: Int = 2
   /// Whether the last host only votes.
@@ -40,6 +42,8 @@ package struct RoutedPlan: Sendable {
 
   /// The hosts that can hold the VIPs.
   package func servers(in lab: RoutedLab) -> [Host] { lab.hosts.dropLast(hasWitness ? 1 : 0) }
+
+  package func isWitness(_ host: Host, in lab: RoutedLab) -> Bool { hasWitness && host == lab.hosts.last }
 
   /// The router's side of the sessions.
   package func router(in lab: RoutedLab) -> RouterPlan {

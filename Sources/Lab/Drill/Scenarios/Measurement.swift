@@ -76,22 +76,3 @@ package struct Measurement: Hashable, Sendable {
     logs = []
   }
 }
-
-extension Bench {
-  /// What clients see of something that is done to the cluster.
-  ///
-  /// - Parameter rest: How long they are still watched afterwards.
-  func measure(restingFor rest: Duration, _ deed: () throws(DrillError) -> Void) throws(DrillError) -> Measurement {
-    try startClient()
-    MonotonicClock.sleep(for: .milliseconds(300))
-    let begin = MonotonicClock.now
-    try deed()
-    MonotonicClock.sleep(for: rest)
-    let end = MonotonicClock.now
-    let (client, answers) = try finish()
-    let seen = answers.within(begin - answers.period..<end)
-    var measurement = Measurement(client: client.within(begin..<end), answers: seen, partition: nil)
-    measurement.problems = problems
-    return measurement
-  }
-}

@@ -30,7 +30,7 @@ package enum Report {
       "",
       "Outage: the longest time in which no attempt to get an answer succeeded (median of the runs, and the worst).",
       "Two hosts: how long two hosts answered for the address (the worst run; ≥ to its end).",
-      "Finished, reset, hung: what became of \(WaitingClients.count) idle connections in each run. Within: from the fault "
+      "Finished, reset, hung: what became of \(ResetWatch.count) idle connections in each run. Within: from the fault "
         + "to the last reset.",
       "Slowest new: the longest that a new connection took; TCP repeats a lost SYN after a second.",
       "The drill's own noise: the client was at most \(noise.readable) late, the slowest answer took \(slowest.readable).",

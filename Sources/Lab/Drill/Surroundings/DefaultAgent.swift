@@ -11,6 +11,20 @@ protocol DefaultAgent: FailoverAgent {
   func startWithDefaults(on host: Host, in site: SurroundedLab, probes: Bool) throws(DrillError) -> ChildProcess
 }
 
+/// Starts a product at its defaults.
+struct DefaultSetup: ClusterSetup {
+  /// Whether the product checks that the service accepts connections.
+  let probes: Bool
+
+  static let polling: (timeout: Duration, pause: Duration) = (.seconds(60), .milliseconds(200))
+
+  func launch(_ agent: any DefaultAgent, on host: Host, in lab: SurroundedLab) throws(DrillError) -> ChildProcess {
+    // A daemon that started at real-time priority would stall the daemons of other labs.
+    Precedence.take(0)
+    return try agent.startWithDefaults(on: host, in: lab, probes: probes)
+  }
+}
+
 extension Baton: DefaultAgent {
   func startWithDefaults(on host: Host, in site: SurroundedLab, probes: Bool) throws(DrillError) -> ChildProcess {
     let lab: Lab = site.lab
@@ -36,9 +50,7 @@ extension Baton: DefaultAgent {
       \(groups.joined())
       """
     try Files.write(text, to: configurationPath(on: host))
-    try Files.makeDirectory(runtimeDirectory(of: host))
-    let arguments = ["--config", configurationPath(on: host), "--runtime-directory", runtimeDirectory(of: host)]
-    return try start(arguments, on: host, in: lab)
+    return try start(on: host, workspace: lab.workspace)
   }
 }
 

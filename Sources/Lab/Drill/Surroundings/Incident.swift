@@ -1,6 +1,7 @@
 // The scenarios that both products can be put through. Names mean the same as in `Scenario`.
 
 import Base
+import Testbed
 
 /// What happens to a pair in a comparison.
 package enum Incident: String, CaseIterable, Sendable {
@@ -35,6 +36,23 @@ package enum Incident: String, CaseIterable, Sendable {
     case .blip: "the master's frames are dropped for \(length.readable)"
     case .heartbeatsBlocked: "the heartbeats between the hosts are dropped for \(length.readable)"
     case .partition: "all frames between the hosts are dropped for \(length.readable); clients reach both"
+    }
+  }
+
+  /// The fault that hits the master; nil for an incident in which the standby's daemon starts.
+  func fault(on master: Host) -> Fault? {
+    switch self {
+    case .stop: .stop(master)
+    case .preemptiveReturn, .standbyRestart: nil
+    case .killAgent: .kill(master, .agent)
+    case .kill: .kill(master)
+    case .serviceCrash: .crash(.web, on: master)
+    case .cable: .cablePulled(master, path: 0)
+    case .powerOff, .blip: .powerOff(master)
+    case .stall, .hang: .freeze(master)
+    case .pause: .pause(master)
+    case .heartbeatsBlocked: .heartbeatsBlocked
+    case .partition: .partition
     }
   }
 

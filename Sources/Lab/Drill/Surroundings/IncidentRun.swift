@@ -21,24 +21,86 @@ struct IncidentRun: Sendable {
 
   /// - Parameter number: The run's place in its batch.
   func run(as number: Int, in step: Lockstep, workspace: Workspace) throws(DrillError) -> ObserverLogs {
-    var pair: RunningPair?
+    var built: Cluster<DefaultSetup>?
     defer {
       step.reach(.measured, as: number)
-      if let logPrefix { pair?.saveLogs(as: logPrefix) }
-      pair?.tearDown()
+      if let built, let logPrefix { saveLogs(of: built, as: logPrefix) }
+      built?.tearDown()
     }
-    let running = RunningPair(try SurroundedLab(surroundings, workspace: workspace, number: number), agent, incident)
-    pair = running
-    try running.start(fallbackService: fallbackService)
+    let site = try SurroundedLab(surroundings, workspace: workspace, number: number)
+    // In this order alpha is the master before the incident, and beta the standby.
+    let hosts: [Host] = incident == .preemptiveReturn ? site.lab.hosts.reversed() : site.lab.hosts
+    let plan = DefaultSetup(probes: incident == .serviceCrash)
+    let cluster = Cluster(of: hosts, in: site, plan: plan, agent: agent, product: agent.name)
+    built = cluster
+    try cluster.startServices(on: site.servers, fallback: fallbackService)
+    for host in hosts.prefix(incident == .preemptiveReturn ? 1 : 2) { try cluster.start(on: host) }
+    try settle(cluster)
     step.reach(.started, as: number)
-    running.takePrecedence(withAgents: surroundings != .busy)
-    try running.settle()
-    return try observe(running, as: number, in: step)
+    let daemons: [ProcessIdentity] = surroundings == .busy ? [] : cluster.orderedDaemons.flatMap(\.family)
+    Self.givePrecedence(to: cluster.allServices.flatMap(\.processes) + daemons)
+    try settle(cluster)
+    return try observe(cluster, as: number, in: step)
   }
 
-  private func observe(_ pair: RunningPair, as number: Int, in step: Lockstep) throws(DrillError) -> ObserverLogs {
-    let site: SurroundedLab = pair.site
-    var clients: [LastingClient] = []
+  private func settle(_ cluster: Cluster<DefaultSetup>) throws(DrillError) {
+    var plan = ClusterPlan(interval: ClusterSettings.defaultInterval)
+    plan.groups = cluster.lab.sides.count
+    let backups: [Host] = incident == .preemptiveReturn ? [] : [cluster.beta]
+    try cluster.require("\(cluster.alpha.name) to become master") {
+      agent.hasSettled(master: cluster.alpha, backups: backups, plan: plan)
+    }
+  }
+
+  /// Gives running processes the real-time priority of the lab's hosts.
+  private static func givePrecedence(to processes: [ProcessIdentity]) {
+    var parameters = sched_param()
+    parameters.sched_priority = Precedence.hosts
+    for process in processes {
+      for thread in Files.names(in: "/proc/\(process.pid)/task").compactMap({ pid_t($0) }) {
+        sched_setscheduler(thread, SCHED_RR, &parameters)
+      }
+    }
+  }
+
+  /// The processes that the incident hits. Finding them takes too long for the moment of the fault.
+  private func victims(in cluster: Cluster<DefaultSetup>) throws(DrillError) -> [ProcessIdentity] {
+    guard let fault = incident.fault(on: cluster.alpha) else { return cluster.daemons[cluster.beta]?.family ?? [] }
+    return try cluster.victims(of: fault)
+  }
+
+  /// Makes the incident happen, and returns when it is over.
+  private func inflict(on victims: [ProcessIdentity], in cluster: Cluster<DefaultSetup>) throws(DrillError) {
+    if let fault = incident.fault(on: cluster.alpha) {
+      guard incident.length > .zero else { return try cluster.inject(fault, victims: victims) }
+      return try cluster.inject(fault, victims: victims, for: incident.length)
+    }
+    let standby: Host = cluster.beta
+    if incident == .standbyRestart {
+      try cluster.inject(.stop(standby))
+      let hasEnded: Bool = MonotonicClock.wait(atMost: .seconds(10), every: .milliseconds(50)) {
+        !victims.contains(where: \.isAlive)
+      }
+      guard hasEnded else { throw cluster.failure("drill", agent.name, "the agent on \(standby.name) does not stop") }
+    }
+    try cluster.start(on: standby)
+    guard incident == .preemptiveReturn else { return }
+    // The new daemon is about to serve, and would be the only one with a lower priority than the clients.
+    MonotonicClock.sleep(for: .milliseconds(100))
+    if surroundings != .busy { Self.givePrecedence(to: try cluster.daemon(on: standby).family) }
+  }
+
+  private func saveLogs(of cluster: Cluster<DefaultSetup>, as prefix: String) {
+    for host in cluster.hosts {
+      try? Files.write(cluster.log(of: host), to: "\(prefix).\(agent.name).\(host.name).log", appending: true)
+    }
+  }
+
+  private func observe(_ cluster: Cluster<DefaultSetup>, as number: Int, in step: Lockstep) throws(DrillError)
+    -> ObserverLogs
+  {
+    let site: SurroundedLab = cluster.lab
+    var clients: [ExchangeWatch] = []
     var probers: [Prober] = []
     defer {
       for client in clients { client.askLast(until: MonotonicClock.now) }
@@ -48,14 +110,14 @@ struct IncidentRun: Sendable {
     for address in site.destinations {
       for pause in [nil, Duration.milliseconds(10)] {
         let port = UInt16(800 + clients.count)
-        clients.append(try LastingClient(to: address, from: port, pause: pause, in: site.lab.clientNamespace))
+        clients.append(try ExchangeWatch(to: address, from: port, pause: pause, in: site.lab.clientNamespace))
       }
     }
     guard MonotonicClock.wait(atMost: .seconds(10), until: { clients.allSatisfy(\.isConnected) }) else {
-      throw pair.failure("the clients get no answer before the fault")
+      throw cluster.failure("drill", agent.name, "the clients get no answer before the fault")
     }
     let replicated: Instant = MonotonicClock.now + ConnectionTally.replicatedAge
-    let victims: [ProcessIdentity] = pair.victims
+    let victims: [ProcessIdentity] = try victims(in: cluster)
     step.reach(.ready, as: number)
 
     Precedence.take(Precedence.hosts)
@@ -74,9 +136,9 @@ struct IncidentRun: Sendable {
     MonotonicClock.sleep(for: .milliseconds(200))
 
     let begin: Instant = MonotonicClock.now
-    try pair.inflict(on: victims)
+    try inflict(on: victims, in: cluster)
     MonotonicClock.sleep(until: begin + incident.observation)
-    if incident.forcesTakeover { try awaitTakeover(in: pair, since: begin, watch) }
+    if incident.forcesTakeover { try awaitTakeover(in: cluster, since: begin, watch) }
     for client in clients { client.askLast(until: MonotonicClock.now + Self.patience) }
     let lasting = clients.map { (name: $0.name, kind: $0.kind, exchanges: $0.finish()) }
     Precedence.take(0)
@@ -89,12 +151,14 @@ struct IncidentRun: Sendable {
   }
 
   /// Without this check, a fault that had no effect would pass.
-  private func awaitTakeover(in pair: RunningPair, since begin: Instant, _ watch: ARPWatch) throws(DrillError) {
-    let bit: UInt8 = 1 << UInt8(pair.standby.number)
+  private func awaitTakeover(in cluster: Cluster<DefaultSetup>, since begin: Instant, _ watch: ARPWatch)
+    throws(DrillError)
+  {
+    let bit: UInt8 = 1 << UInt8(cluster.beta.number)
     let tookOver: Bool = MonotonicClock.wait(atMost: .seconds(10), every: .milliseconds(500)) {
       watch.log(since: begin).questions.contains { $0.answered & bit != 0 }
     }
-    if !tookOver { throw pair.failure("\(pair.standby.name) did not take over") }
+    if !tookOver { throw cluster.failure("drill", agent.name, "\(cluster.beta.name) did not take over") }
   }
 }
 

@@ -37,7 +37,7 @@ package struct RunOutcome: Sendable {
 struct ObserverLogs: Sendable {
   /// By the name of the client.
   let newConnections: [(name: String, log: ClientLog)]
-  let lasting: [(name: String, kind: RunOutcome.Client.Kind, exchanges: [LastingClient.Exchange])]
+  let lasting: [(name: String, kind: RunOutcome.Client.Kind, exchanges: [ExchangeWatch.Exchange])]
   let answers: AnswerLog
   /// From the fault to the end.
   let window: Range<Instant>
@@ -51,9 +51,9 @@ struct ObserverLogs: Sendable {
       return client
     }
     let staying: [RunOutcome.Client] = lasting.map { name, kind, all in
-      let exchanges: [LastingClient.Exchange] = all.filter { $0.ended > window.lowerBound }
+      let exchanges: [ExchangeWatch.Exchange] = all.filter { $0.ended > window.lowerBound }
       let reconnects: [Range<Instant>] = exchanges.compactMap { exchange in exchange.reset.map { $0..<exchange.ended } }
-      let slowest: [LastingClient.Exchange] = exchanges.sorted { $0.ended - $0.began > $1.ended - $1.began }
+      let slowest: [ExchangeWatch.Exchange] = exchanges.sorted { $0.ended - $0.began > $1.ended - $1.began }
       var client = RunOutcome.Client(name: name, kind: kind)
       client.isServed = exchanges.last?.isAnswered ?? false
       client.isKept = client.isServed && reconnects.isEmpty

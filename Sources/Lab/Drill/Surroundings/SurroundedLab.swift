@@ -3,7 +3,7 @@
 import Testbed
 
 /// A pair of hosts in some surroundings, before any service or agent runs.
-struct SurroundedLab {
+struct SurroundedLab: Network {
   /// A VIP with a group of its own.
   struct Side {
     let address: String
@@ -42,6 +42,12 @@ struct SurroundedLab {
     for host in added { Workspace.removeNamespace(host.namespace) }
     lab.tearDown()
   }
+
+  var workspace: Workspace { lab.workspace }
+
+  func inject(_ fault: Fault) throws(DrillError) { try lab.inject(fault) }
+
+  func heal() throws(DrillError) { try lab.heal() }
 
   private mutating func build() throws(DrillError) {
     for host in lab.hosts {

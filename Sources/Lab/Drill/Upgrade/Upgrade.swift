@@ -99,21 +99,21 @@ package struct Upgrade: Sendable {
   private func runOnce(_ workspace: Workspace, baseline: Duration?) throws(DrillError) -> [UpgradeResult] {
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
-    let bench = try Bench(
+    let cluster = try Cluster(
       agent: old.agent,
       plan: ClusterPlan(interval: interval),
       size: size,
       workspace: workspace,
       fallbackService: fallbackService
     )
-    defer { bench.tearDown() }
-    try bench.settle()
+    defer { cluster.tearDown() }
+    try cluster.settle()
     let processors = try ProcessorWatch(before: Precedence.hosts)
     defer { _ = try? processors.stop() }
-    try bench.startClient()
-    let cluster = MixedCluster(self, on: bench)
-    let (forth, back) = (try cluster.goForth(), try cluster.goBack())
-    let (client, answers) = try bench.finish()
+    try cluster.startClient()
+    let steps = UpgradeSteps(self, on: cluster)
+    let (forth, back) = (try steps.goForth(), try steps.goBack())
+    let (client, answers) = try cluster.finish()
     let machine = try processors.stop()
     return [(old, new, forth), (new, old, back)].map { from, to, steps in
       let measurements = steps.map { step in

@@ -3,7 +3,6 @@
 
 import Base
 import Election
-import Glibc
 import Testbed
 
 /// Measures how Baton gets on with other routers.
@@ -85,62 +84,54 @@ package struct VRRPMeasurement: Sendable {
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
     let plan = ClusterPlan(interval: .seconds(1))
-    let bench = try Bench(agent: pair, plan: plan, workspace: workspace, fallbackService: fallbackService)
-    defer { bench.tearDown() }
-    try bench.settle()
-    try prepare(event, bench)
-    return try bench.measure(restingFor: plan.interval + .milliseconds(500)) { () throws(DrillError) in
-      try perform(event, bench)
+    let cluster = try Cluster(agent: pair, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    defer { cluster.tearDown() }
+    try cluster.settle()
+    try prepare(event, cluster)
+    return try cluster.measure(restingFor: plan.interval + .milliseconds(500)) { () throws(DrillError) in
+      try perform(event, cluster)
     }
   }
 
-  private func stop(_ host: Host, _ bench: Bench) throws(DrillError) {
-    bench.agents[host.number].signal(SIGTERM)
-    guard bench.agents[host.number].waitForEnd(atMost: .seconds(10)) else {
-      throw DrillError("stop", "\(bench.agent.name) on \(host.name)", "it goes on")
-    }
-  }
-
-  private func prepare(_ event: Event, _ bench: Bench) throws(DrillError) {
+  private func prepare(_ event: Event, _ cluster: Cluster<ClusterPlan>) throws(DrillError) {
     switch event {
-    case .start: try stop(bench.beta, bench)
+    case .start: try cluster.stop(cluster.beta)
     case .comesBack:
-      try stop(bench.alpha, bench)
-      bench.expect([bench.beta])
+      try cluster.stop(cluster.alpha)
+      cluster.expect([cluster.beta])
     case .stop, .priority, .powerOff, .hangs, .dies, .crashes: break
     }
   }
 
-  private func perform(_ event: Event, _ bench: Bench) throws(DrillError) {
-    let (alpha, beta) = (bench.alpha, bench.beta)
+  private func perform(_ event: Event, _ cluster: Cluster<ClusterPlan>) throws(DrillError) {
+    let (alpha, beta) = (cluster.alpha, cluster.beta)
     switch event {
     case .start:
-      try bench.restartAgent(on: beta)
-      MonotonicClock.sleep(for: bench.plan.interval * 5)
-      bench.expect([alpha])
+      try cluster.start(on: beta)
+      MonotonicClock.sleep(for: cluster.plan.interval * 5)
+      cluster.expect([alpha])
     case .stop:
-      bench.agents[alpha.number].signal(SIGTERM)
-      bench.expect([beta])
+      try cluster.inject(.stop(alpha))
+      cluster.expect([beta])
     case .priority:
-      try bench.services[alpha.number].failHealthCheck()
-      bench.expect([beta])
+      try cluster.inject(.failHealthCheck(alpha))
+      cluster.expect([beta])
     case .powerOff:
-      try bench.lab.inject(.powerOff(alpha))
-      bench.expect([beta])
+      try cluster.inject(.powerOff(alpha))
+      cluster.expect([beta])
     case .comesBack:
-      try bench.restartAgent(on: alpha)
-      bench.expect([alpha])
+      try cluster.start(on: alpha)
+      cluster.expect([alpha])
     case .dies:
-      bench.agents[alpha.number].kill(.everything)
-      bench.expect([beta])
+      try cluster.inject(.kill(alpha))
+      cluster.expect([beta])
     case .crashes:
-      bench.agents[alpha.number].kill(.agent)
-      bench.expect([beta])
+      try cluster.inject(.kill(alpha, .agent))
+      cluster.expect([beta])
     case .hangs:
-      let sleepers = bench.agents[alpha.number].processes(.everything)
-      for process in sleepers { process.signal(SIGSTOP) }
-      bench.expect([beta])
-      for process in sleepers { process.signal(SIGCONT) }
+      try cluster.inject(.freeze(alpha))
+      cluster.expect([beta])
+      try cluster.heal(parentsFirst: true)
     }
   }
 

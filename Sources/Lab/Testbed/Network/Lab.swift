@@ -11,7 +11,7 @@
 import Glibc
 
 /// A fresh set of namespaces.
-package struct Lab: Sendable {
+package struct Lab: Network, Sendable {
   /// The hosts, in the order of their priority.
   package let hosts: [Host]
   /// The client's network namespace.
@@ -75,6 +75,10 @@ package struct Lab: Sendable {
       Workspace.removeNamespace(namespace)
     }
   }
+
+  package func inject(_ fault: Fault) throws(DrillError) { try networkSwitch.inject(fault, hosts: hosts) }
+
+  package func heal() throws(DrillError) { try networkSwitch.heal() }
 
   /// Whether a host's kernel has the address that is kept alive, answering for it or not, and would keep it though
   /// nobody refreshed it.

@@ -3,23 +3,6 @@
 
 import Base
 
-package enum Fault: Hashable, Sendable {
-  /// Every frame from and to a host is dropped, on all paths: the host has lost its power, as others see it.
-  case powerOff(Host)
-  /// Frames between the hosts are dropped, on all paths; clients reach both.
-  case partition
-  /// Baton's heartbeats and VRRP's advertisements between the hosts are dropped, and nothing else.
-  case heartbeatsBlocked
-  /// Frames from one host to the other are dropped, on all paths; the other direction works.
-  case oneWay(from: Host, to: Host)
-  /// Each frame between the hosts is dropped with this chance, in both directions, on all paths.
-  case loss(percent: Int)
-  /// Frames between the hosts are dropped on one path, in both directions; clients reach both.
-  case pathCut(Int)
-  /// A host's cable of a path is pulled out of the switch.
-  case cablePulled(Host, path: Int)
-}
-
 /// The switch of a lab.
 package struct Switch: Sendable {
   /// The switch's network namespace.
@@ -80,6 +63,7 @@ package struct Switch: Sendable {
       try drop(Self.ordered(hosts).map { "iifname \"\($0.from.ports[path])\" oifname \"\($0.to.ports[path])\"" })
     case .cablePulled(let host, let path):
       try ip(["link set \(host.ports[path]) down"])
+    default: throw fault.unsupported(by: "a switch")
     }
   }
 
@@ -111,16 +95,5 @@ package struct Switch: Sendable {
 
   private static func set(_ names: [String]) -> String {
     "{ " + names.map { "\"\($0)\"" }.joined(separator: ", ") + " }"
-  }
-}
-
-extension Lab {
-  package func inject(_ fault: Fault) throws(DrillError) {
-    try networkSwitch.inject(fault, hosts: hosts)
-  }
-
-  /// Undoes every fault that drops frames.
-  package func heal() throws(DrillError) {
-    try networkSwitch.heal()
   }
 }

@@ -94,9 +94,8 @@ package struct ChildProcess: Sendable {
   package func kill(_ part: Part, known: [ProcessIdentity]? = nil) {
     let known = known ?? processes(part)
     let isWhole = part == .everything || part == .agent && guardian == nil
-    if isWhole { for process in known { process.signal(SIGSTOP) } }
-    // Parents last: when one ends, the kernel has its stopped children go on (exit(3p), orphaned process groups).
-    for process in known.reversed() { process.signal(SIGKILL) }
+    if isWhole { known.freeze() }
+    known.kill()
     guard isWhole else { return }
     // A process that was just starting is found in the next round.
     _ = MonotonicClock.wait(atMost: .seconds(2)) {
@@ -109,6 +108,11 @@ package struct ChildProcess: Sendable {
   package func end() {
     kill(.everything)
     _ = waitForEnd(atMost: .seconds(5))
+  }
+
+  /// Collects the exit status of the process that was started, if it has ended, so that no zombie remains.
+  package func reap() {
+    if ProcessTable.startTime(of: pid) == first.started { waitpid(pid, nil, WNOHANG) }
   }
 
   /// Waits for the end of the program.

@@ -39,6 +39,20 @@ package struct ProcessIdentity: Hashable, Sendable {
   }
 }
 
+// These expect parents before their children, as `ProcessTable.family` lists them.
+extension [ProcessIdentity] {
+  /// Sends SIGSTOP to all.
+  package func freeze() { for process in self { process.signal(SIGSTOP) } }
+
+  /// Sends SIGCONT to all, children first unless told otherwise.
+  package func thaw(parentsFirst: Bool = false) {
+    for process in parentsFirst ? self : reversed() { process.signal(SIGCONT) }
+  }
+
+  /// Sends SIGKILL to all. Parents die last, since the kernel continues the stopped children of a dead parent (exit(3p)).
+  package func kill() { for process in reversed() { process.signal(SIGKILL) } }
+}
+
 /// Looks into /proc.
 package enum ProcessTable {
   /// When a process started, in clock ticks since boot; a pid together with this names a process for good.

@@ -73,6 +73,21 @@ package final class Worker: Sendable {
     pthread_setschedparam(thread, SCHED_FIFO, &parameters)
   }
 
+  /// Runs some work on a thread in a namespace, and waits for its result.
+  package static func result<Value: Sendable>(
+    in namespace: String,
+    realtimePriority: Int32? = nil,
+    of work: @escaping @Sendable () throws(DrillError) -> Value
+  ) throws(DrillError) -> Value {
+    let result = Mutex<Value?>(nil)
+    try Worker(in: namespace, realtimePriority: realtimePriority) { () throws(DrillError) in
+      let value: Value = try work()
+      result.withLock { $0 = value }
+    }.join()
+    guard let value = result.withLock({ $0 }) else { throw DrillError("run", "a thread", "it gave no result") }
+    return value
+  }
+
   /// Waits for the thread's end.
   ///
   /// - Throws: What ended the thread before its time.

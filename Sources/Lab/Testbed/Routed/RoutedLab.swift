@@ -7,7 +7,7 @@
 // Each subnet is a bridge of the switch, so the router keeps its carrier when a host loses power.
 
 /// A fresh set of namespaces. Each `Host` in it has two addresses: one of IPv4, then one of IPv6.
-package struct RoutedLab: Sendable {
+package final class RoutedLab: Network {
   /// The hosts, in the order of their priority.
   package let hosts: [Host]
   /// It has no route to a VIP until a `RoutingDaemon` runs on it. Its addresses are on its loopback interface.
@@ -17,8 +17,9 @@ package struct RoutedLab: Sendable {
   package let workspace: Workspace
   /// Where this lab's files lie.
   package let directory: String
+  /// The daemon on the router, while one runs.
+  package private(set) var routingDaemon: RoutingDaemon?
   private let networkSwitch: Switch
-  private let prefix: String
 
   /// The VIPs, which are in none of the subnets.
   package static let virtualAddresses: [String] = ["203.0.113.10", "2001:db8:ffff::10"]
@@ -30,7 +31,8 @@ package struct RoutedLab: Sendable {
   /// - Parameter size: How many hosts there are.
   package init(workspace: Workspace, size: Int = 2) throws(DrillError) {
     let (prefix, directory): (String, String) = (workspace.name + "-routed", workspace.directory + "/routed")
-    (self.workspace, self.prefix, self.directory) = (workspace, prefix, directory)
+    self.workspace = workspace
+    self.directory = directory
     func host(_ name: String, number: Int, addresses: [String]) -> Host {
       Self.host(name, number: number, addresses: addresses, prefix: prefix, directory: directory)
     }
@@ -52,6 +54,7 @@ package struct RoutedLab: Sendable {
 
   /// Ends all processes in the namespaces and removes them.
   package func tearDown() {
+    routingDaemon?.end()
     for namespace in (hosts + [client, router]).map(\.namespace) + [networkSwitch.namespace] {
       Workspace.removeNamespace(namespace)
     }
@@ -62,12 +65,6 @@ package struct RoutedLab: Sendable {
 
   /// The router's interface in a host's subnet.
   package func routerInterface(to host: Host) -> String { "net\(Self.subnet(of: host))" }
-
-  /// Runs shell commands on a host, until one fails.
-  @discardableResult
-  package func shell(on host: Host, _ script: String) throws(DrillError) -> String {
-    try Tool.run(["ip", "netns", "exec", host.namespace, "sh", "-ec", script])
-  }
 
   /// The hosts to which the router's kernel forwards an address.
   package func nextHops(to address: String) -> [Host] {
@@ -82,15 +79,32 @@ package struct RoutedLab: Sendable {
     return ((try? shell(on: router, script)) ?? "").split(separator: "\n").count { $0.contains(" via ") }
   }
 
-  // MARK: - Faults
+  // MARK: - The router's daemon
 
-  /// Drops every frame from and to a host.
-  package func powerOff(_ host: Host) throws(DrillError) {
-    try networkSwitch.inject(.powerOff(host), hosts: hosts)
+  package var logTails: [String] { ["--- router\n" + (routingDaemon?.logTail ?? "")] }
+
+  package func startRouter(_ kind: RoutingDaemon.Kind, configuration: String) throws(DrillError) {
+    routingDaemon = try RoutingDaemon(kind, configuration: configuration, on: router, workspace: workspace)
   }
 
-  /// Drops what a host and some others send each other. All keep their sessions and their clients.
-  package func cut(_ host: Host, from others: [Host]) throws(DrillError) {
+  /// Kills the router's daemon and removes its routes, as a reboot would.
+  package func stopRouter() throws(DrillError) {
+    routingDaemon.take()?.end()
+    // Flushing the next hops removes FRR's routes.
+    try shell(on: router, "ip nexthop flush; ip -4 route flush proto bird; ip -6 route flush proto bird")
+  }
+
+  // MARK: - Faults
+
+  package func inject(_ fault: Fault) throws(DrillError) {
+    switch fault {
+    case .powerOff: try networkSwitch.inject(fault, hosts: hosts)
+    case .cut(let host, let others): try cut(host, from: others)
+    default: throw fault.unsupported(by: "a routed lab")
+    }
+  }
+
+  private func cut(_ host: Host, from others: [Host]) throws(DrillError) {
     let pairs: [(Host, Host)] = others.flatMap { [(host, $0), ($0, host)] }
     try filter(
       pairs.map { "add rule inet faults cuts iif \(routerInterface(to: $0)) oif \(routerInterface(to: $1)) drop\n" }
@@ -98,7 +112,6 @@ package struct RoutedLab: Sendable {
     )
   }
 
-  /// Undoes every fault.
   package func heal() throws(DrillError) {
     try networkSwitch.heal()
     try filter("flush chain inet faults cuts\n")

@@ -1,7 +1,7 @@
 // A lab whose machines, addresses and cables its user chooses: for fabrics, and for examples that run with their printed addresses.
 
 /// Network namespaces joined by veth pairs. Subnets are /24 and /64.
-package final class Topology {
+package final class Topology: Network {
   package let workspace: Workspace
   package let directory: String
   package private(set) var machines: [Host] = []
@@ -53,18 +53,17 @@ package final class Topology {
     try configure("to-\(lower.name)", on: upper, addresses.map(Self.gateway))
   }
 
-  /// Drops all IP packets from and to a host, while its link stays up.
-  package func freeze(_ host: Host) throws(DrillError) {
+  /// A topology has no switch, so a host that loses power drops its IP packets itself. Its link stays up.
+  package func inject(_ fault: Fault) throws(DrillError) {
+    guard case .powerOff(let host) = fault else { throw fault.unsupported(by: "a topology") }
     let chains: [String] = ["input", "output"].map {
       "add chain inet frozen \($0) { type filter hook \($0) priority -500; policy drop; }"
     }
     try shell(on: host, "nft 'add table inet frozen; \(chains.joined(separator: "; "))'")
   }
 
-  /// Runs shell commands on a machine, until one fails.
-  @discardableResult
-  package func shell(on machine: Host, _ script: String) throws(DrillError) -> String {
-    try Tool.run(["ip", "netns", "exec", machine.namespace, "sh", "-ec", script])
+  package func heal() throws(DrillError) {
+    for machine in machines { try shell(on: machine, "nft 'add table inet frozen; delete table inet frozen'") }
   }
 
   /// A machine's route to exactly this address, in the words of `ip route`.

@@ -97,13 +97,13 @@ package struct Service: Sendable {
   package func hang() -> Instant {
     let family = process.family
     let moment = MonotonicClock.now
-    for member in family { member.signal(SIGSTOP) }
+    family.freeze()
     return moment
   }
 
   /// Lets it go on.
   package func resume() {
-    for member in process.family.reversed() { member.signal(SIGCONT) }
+    process.family.thaw()
   }
 
   /// Kills it and waits for its end.

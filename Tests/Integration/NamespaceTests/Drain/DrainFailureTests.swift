@@ -13,13 +13,13 @@ struct DrainFailureTests {
   enum HostFault: CaseIterable {
     case powerOff, agentKilled, agentHangs, allKilled, allHang
 
-    func strike(_ host: Host, in pair: DaemonPair) throws {
+    func strike(_ host: Host, in pair: Cluster<DaemonPlan>) throws {
       switch self {
-      case .powerOff: try pair.lab.inject(.powerOff(host))
+      case .powerOff: try pair.inject(.powerOff(host))
       case .agentKilled: kill(try pair.agent(of: host), SIGKILL)
       case .agentHangs: kill(try pair.agent(of: host), SIGSTOP)
       case .allKilled: try pair.end(host, by: SIGKILL)
-      case .allHang: for process in try pair.process(of: host).family { process.signal(SIGSTOP) }
+      case .allHang: try pair.inject(.freeze(host))
       }
     }
   }
@@ -29,58 +29,58 @@ struct DrainFailureTests {
 
   @Test("At the deadline the remaining connections are reset")
   func deadline() throws {
-    try DrainLab.settled({ $0.drain = "2s" }) { lab in
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
+    try Cluster.draining({ $0.drain = "2s" }) { pair in
+      let old: [Connection] = try pair.connect(to: pair.alpha)
       let began: Instant = MonotonicClock.now
-      try lab.handOver(from: lab.alpha, to: lab.beta)
-      let new: [IdleConnection] = try lab.connect(to: lab.beta)
-      try lab.pair.wait(for: "a reset") { old.contains(where: \.isClientEnded) }
+      try pair.handOver(from: pair.alpha, to: pair.beta)
+      let new: [Connection] = try pair.connect(to: pair.beta)
+      try pair.wait(for: "a reset") { old.contains(where: \.isClientEnded) }
       #expect(MonotonicClock.now - began >= .seconds(2))
-      try lab.pair.wait(for: "both ends to be reset") { old.allSatisfy(\.isEnded) }
-      try lab.awaitEndOfDrain(on: lab.alpha)
-      try lab.expectAlive(new)
+      try pair.wait(for: "both ends to be reset") { old.allSatisfy(\.isEnded) }
+      try pair.awaitEndOfDrain(on: pair.alpha)
+      try pair.expectAlive(new)
     }
   }
 
   @Test("A second SIGTERM ends the drain")
   func secondSignal() throws {
-    try DrainLab.settled { lab in
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
-      try lab.pair.process(of: lab.alpha).signal(SIGTERM)
-      try lab.awaitMaster(lab.beta)
-      try lab.expectAlive(old)
-      try lab.pair.end(lab.alpha, by: SIGTERM)
-      try lab.awaitReset(of: old)
+    try Cluster.draining { pair in
+      let old: [Connection] = try pair.connect(to: pair.alpha)
+      try pair.daemon(on: pair.alpha).signal(SIGTERM)
+      try pair.awaitMaster(pair.beta)
+      try pair.expectAlive(old)
+      try pair.end(pair.alpha, by: SIGTERM)
+      try pair.awaitReset(of: old)
       #expect(old.allSatisfy { $0.isServerEnded })
-      try lab.awaitEndOfDrain(on: lab.alpha)
+      try pair.awaitEndOfDrain(on: pair.alpha)
     }
   }
 
   @Test("A failed probe resets at once, on a master and during a drain", arguments: [false, true])
   func failedProbe(isDraining: Bool) throws {
     let probes: String = #"{ web: { http: "http://127.0.0.1/health", interval: 1s, timeout: 1s, rise: 1, fall: 1 } }"#
-    try DrainLab.settled({ $0.probes = probes }) { lab in
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
+    try Cluster.draining({ $0.probes = probes }) { pair in
+      let old: [Connection] = try pair.connect(to: pair.alpha)
       if isDraining {
-        try lab.handOver(from: lab.alpha, to: lab.beta)
-        try lab.expectAlive(old)
+        try pair.handOver(from: pair.alpha, to: pair.beta)
+        try pair.expectAlive(old)
       }
-      try Files.write("", to: lab.alpha.directory + "/sick")
-      try lab.awaitReset(of: old)
-      try lab.awaitEndOfDrain(on: lab.alpha)
+      try Files.write("", to: pair.alpha.directory + "/sick")
+      try pair.awaitReset(of: old)
+      try pair.awaitEndOfDrain(on: pair.alpha)
     }
   }
 
   @Test("The clients of a draining host that dies or hangs are reset", arguments: HostFault.allCases)
   func drainingHostFails(fault: HostFault) throws {
-    try DrainLab.settled { lab in
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
-      try lab.handOver(from: lab.alpha, to: lab.beta)
-      let new: [IdleConnection] = try lab.connect(to: lab.beta)
-      try lab.expectAlive(old)
-      try fault.strike(lab.alpha, in: lab.pair)
-      try lab.awaitReset(of: old)
-      try lab.expectAlive(new)
+    try Cluster.draining { pair in
+      let old: [Connection] = try pair.connect(to: pair.alpha)
+      try pair.handOver(from: pair.alpha, to: pair.beta)
+      let new: [Connection] = try pair.connect(to: pair.beta)
+      try pair.expectAlive(old)
+      try fault.strike(pair.alpha, in: pair)
+      try pair.awaitReset(of: old)
+      try pair.expectAlive(new)
     }
   }
 
@@ -89,68 +89,68 @@ struct DrainFailureTests {
     arguments: [(true, .powerOff), (false, .powerOff), (true, .allKilled), (false, .allHang)] as [(Bool, HostFault)]
   )
   func successorFails(isStopping: Bool, fault: HostFault) throws {
-    try DrainLab.settled { lab in
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
+    try Cluster.draining { pair in
+      let old: [Connection] = try pair.connect(to: pair.alpha)
       if isStopping {
-        try lab.pair.process(of: lab.alpha).signal(SIGTERM)
+        try pair.daemon(on: pair.alpha).signal(SIGTERM)
       } else {
-        #expect(try lab.pair.baton(lab.alpha, "maintenance", "on").status == 0)
+        #expect(try pair.baton(pair.alpha, "maintenance", "on").status == 0)
       }
-      try lab.awaitMaster(lab.beta)
-      let lost: [IdleConnection] = try lab.connect(to: lab.beta)
+      try pair.awaitMaster(pair.beta)
+      let lost: [Connection] = try pair.connect(to: pair.beta)
       MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
-      try lab.expectAlive(old)
-      try fault.strike(lab.beta, in: lab.pair)
-      try lab.awaitMaster(lab.alpha)
-      try lab.expectAlive(old + lab.connect(to: lab.alpha))
-      try lab.awaitReset(of: lost)
+      try pair.expectAlive(old)
+      try fault.strike(pair.beta, in: pair)
+      try pair.awaitMaster(pair.alpha)
+      try pair.expectAlive(old + pair.connect(to: pair.alpha))
+      try pair.awaitReset(of: lost)
     }
   }
 
   @Test("After a flush of either host's firewall, a connection works or is reset", arguments: [0, 1])
   func flush(host: Int) throws {
-    try DrainLab.settled { lab in
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
-      try lab.handOver(from: lab.alpha, to: lab.beta)
-      let new: [IdleConnection] = try lab.connect(to: lab.beta)
-      try lab.pair.nft(lab.pair.lab.hosts[host], "flush", "ruleset")
-      try lab.pair.exchange(5)
+    try Cluster.draining { pair in
+      let old: [Connection] = try pair.connect(to: pair.alpha)
+      try pair.handOver(from: pair.alpha, to: pair.beta)
+      let new: [Connection] = try pair.connect(to: pair.beta)
+      try pair.nft(pair.hosts[host], "flush", "ruleset")
+      try pair.exchange(5)
       #expect(old.allSatisfy { $0.isClientEnded || $0.carries() && $0.answers() })
-      try lab.expectAlive(new + lab.connect(to: lab.beta))
+      try pair.expectAlive(new + pair.connect(to: pair.beta))
     }
   }
 
   @Test("Where frames cannot be passed on, the connections are reset, and an event says so")
   func noFrames() throws {
-    try DrainLab.settled(paths: 2) { lab in
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
-      try lab.pair.lab.inject(.pathCut(0))
-      try lab.handOver(from: lab.alpha, to: lab.beta)
-      try lab.awaitReset(of: old)
-      try lab.awaitSkippedDrain(on: lab.alpha)
-      try lab.awaitEndOfDrain(on: lab.alpha)
+    try Cluster.draining(paths: 2) { pair in
+      let old: [Connection] = try pair.connect(to: pair.alpha)
+      try pair.inject(.pathCut(0))
+      try pair.handOver(from: pair.alpha, to: pair.beta)
+      try pair.awaitReset(of: old)
+      try pair.awaitSkippedDrain(on: pair.alpha)
+      try pair.awaitEndOfDrain(on: pair.alpha)
     }
   }
 
   @Test("A handover to 0.1.0 resets, and says so", .enabled(if: previous != nil, "needs PREVIOUS=DIRECTORY"))
   func firstRelease() throws {
-    try DrainLab.empty { lab in
-      var plan: DaemonPlan = DrainLab.plan
-      try lab.pair.write(plan, on: lab.alpha)
+    try Cluster.inDualStackLab { pair in
+      var plan: DaemonPlan = DaemonPlan.draining
+      try pair.write(plan, on: pair.alpha)
       (plan.drain, plan.pingsVIP) = (nil, true)
-      try lab.pair.write(plan, on: lab.beta)
-      try lab.pair.start(on: lab.alpha)
-      try lab.awaitMaster(lab.alpha)
-      try lab.pair.start(on: lab.beta, programs: try #require(Self.previous))
-      try lab.pair.waitUntilSettled(master: lab.alpha)
-      let old: [IdleConnection] = try lab.connect(to: lab.alpha)
-      try lab.handOver(from: lab.alpha, to: lab.beta)
-      try lab.awaitSkippedDrain(on: lab.alpha)
-      try lab.awaitEndOfDrain(on: lab.alpha)
-      try lab.pair.wait(for: "both ends to be reset") { old.allSatisfy(\.isEnded) }
-      try lab.expectAlive(lab.connect(to: lab.beta))
-      try lab.handOver(from: lab.beta, to: lab.alpha)
-      #expect(lab.pair.status(of: lab.beta)?.rejectedDatagrams["dropped"] == 0)
+      try pair.write(plan, on: pair.beta)
+      try pair.start(on: pair.alpha)
+      try pair.awaitMaster(pair.alpha)
+      try pair.start(on: pair.beta, as: Cluster.patientBaton(in: try #require(Self.previous)))
+      try pair.waitUntilSettled(master: pair.alpha)
+      let old: [Connection] = try pair.connect(to: pair.alpha)
+      try pair.handOver(from: pair.alpha, to: pair.beta)
+      try pair.awaitSkippedDrain(on: pair.alpha)
+      try pair.awaitEndOfDrain(on: pair.alpha)
+      try pair.wait(for: "both ends to be reset") { old.allSatisfy(\.isEnded) }
+      try pair.expectAlive(pair.connect(to: pair.beta))
+      try pair.handOver(from: pair.beta, to: pair.alpha)
+      #expect(pair.status(of: pair.beta)?.rejectedDatagrams["dropped"] == 0)
     }
   }
 }

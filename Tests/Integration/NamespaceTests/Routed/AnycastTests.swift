@@ -10,11 +10,11 @@ import Testing
 struct AnycastTests {
   @Test("Every node gets clients, except while its probe fails")
   func spreads() throws {
-    try Self.serving(size: 2, router: .bird) { bench in
-      try bench.services[bench.beta]?.failHealthCheck()
-      try bench.awaitSpread(over: [bench.alpha])
-      bench.services[bench.beta]?.recover()
-      try bench.awaitSpread(over: bench.lab.hosts)
+    try Self.serving(size: 2, router: .bird) { cluster in
+      try cluster.inject(.failHealthCheck(cluster.beta))
+      try cluster.awaitSpread(over: [cluster.alpha])
+      try cluster.service(on: cluster.beta).recover()
+      try cluster.awaitSpread(over: cluster.hosts)
     }
   }
 
@@ -23,66 +23,66 @@ struct AnycastTests {
     arguments: RoutingDaemon.Kind.allCases
   )
   func leavesAndJoins(router: RoutingDaemon.Kind) throws {
-    try Self.serving(size: 4, router: router) { bench in
-      let others: [Host] = bench.lab.hosts.filter { $0 != bench.beta }
-      let sessions: [Set<String>] = bench.lab.hosts.map(bench.sessions)
-      let client = try PingingClient(in: bench)
-      try bench.baton(bench.beta, "maintenance", "on", "--wait")
-      #expect(try !bench.lab.shell(on: bench.beta, "ip address show lo").contains(RoutedLab.virtualAddresses[0]))
-      try bench.awaitSpread(over: others)
-      try bench.baton(bench.beta, "maintenance", "off")
-      try bench.awaitSpread(over: bench.lab.hosts)
-      #expect(bench.lab.hosts.map(bench.sessions) == sessions)
-      let agent: ChildProcess = try #require(bench.agents[bench.beta])
+    try Self.serving(size: 4, router: router) { cluster in
+      let others: [Host] = cluster.hosts.filter { $0 != cluster.beta }
+      let sessions: [Set<String>] = cluster.hosts.map(cluster.sessions)
+      let client = try PingingClient(in: cluster)
+      try cluster.baton(cluster.beta, "maintenance", "on", "--wait")
+      #expect(try !cluster.lab.shell(on: cluster.beta, "ip address show lo").contains(RoutedLab.virtualAddresses[0]))
+      try cluster.awaitSpread(over: others)
+      try cluster.baton(cluster.beta, "maintenance", "off")
+      try cluster.awaitSpread(over: cluster.hosts)
+      #expect(cluster.hosts.map(cluster.sessions) == sessions)
+      let agent: ChildProcess = try cluster.daemon(on: cluster.beta)
       agent.signal(SIGTERM)
       try #require(agent.waitForEnd(atMost: .seconds(15)))
-      try bench.awaitSpread(over: others)
-      try bench.start(on: bench.beta)
-      try bench.awaitSpread(over: bench.lab.hosts)
+      try cluster.awaitSpread(over: others)
+      try cluster.start(on: cluster.beta)
+      try cluster.awaitSpread(over: cluster.hosts)
       #expect(try client.end() == "0 lost\n")
     }
   }
 
   @Test("A node without power keeps its share until the hold time ends", arguments: RoutingDaemon.Kind.allCases)
   func powerOff(router: RoutingDaemon.Kind) throws {
-    try Self.serving(size: 3, router: router) { bench in
-      try bench.lab.powerOff(bench.lab.hosts[2])
-      try bench.expectToLast("the router knows nothing", for: .seconds(3)) { bench.isRouted(to: bench.lab.hosts) }
-      try bench.awaitSpread(over: [bench.alpha, bench.beta])
+    try Self.serving(size: 3, router: router) { cluster in
+      try cluster.inject(.powerOff(cluster.hosts[2]))
+      try cluster.expectToLast("the router knows nothing", for: .seconds(3)) { cluster.isRouted(to: cluster.hosts) }
+      try cluster.awaitSpread(over: [cluster.alpha, cluster.beta])
       // The last node has no majority, and needs none.
-      try bench.lab.powerOff(bench.beta)
-      try bench.awaitSpread(over: [bench.alpha])
-      try bench.lab.heal()
-      try bench.awaitSpread(over: bench.lab.hosts)
+      try cluster.inject(.powerOff(cluster.beta))
+      try cluster.awaitSpread(over: [cluster.alpha])
+      try cluster.heal()
+      try cluster.awaitSpread(over: cluster.hosts)
     }
   }
 
   @Test("A dead or hanging agent's routes do not wait for the hold time", arguments: RoutingDaemon.Kind.allCases)
   func deadAgent(router: RoutingDaemon.Kind) throws {
-    try Self.serving(size: 3, router: router, holdTime: .seconds(90)) { bench in
-      bench.agents[bench.lab.hosts[2]]?.kill(.everything)
-      try bench.awaitSpread(over: [bench.alpha, bench.beta])
-      let agent: ChildProcess = try #require(bench.agents[bench.beta])
+    try Self.serving(size: 3, router: router, holdTime: .seconds(90)) { cluster in
+      try cluster.inject(.kill(cluster.hosts[2]))
+      try cluster.awaitSpread(over: [cluster.alpha, cluster.beta])
+      let agent: ChildProcess = try cluster.daemon(on: cluster.beta)
       let hanging: [ProcessIdentity] = agent.processes(.guardian) + agent.processes(.agent)
-      for process in hanging { process.signal(SIGSTOP) }
-      try bench.awaitSpread(over: [bench.alpha])
-      for process in hanging { process.signal(SIGCONT) }
-      try bench.awaitSpread(over: [bench.alpha, bench.beta])
+      try cluster.inject(.freeze(cluster.beta), victims: hanging)
+      try cluster.awaitSpread(over: [cluster.alpha])
+      try cluster.heal(parentsFirst: true)
+      try cluster.awaitSpread(over: [cluster.alpha, cluster.beta])
     }
   }
 
   @Test("Nodes that do not hear each other all serve, and a restarted router learns of all")
   func partitionAndRestart() throws {
-    try Self.serving(size: 3, router: .bird) { bench in
-      try bench.lab.cut(bench.alpha, from: Array(bench.lab.hosts.dropFirst()))
-      try bench.expectToLast("all are routed to", for: .seconds(3)) { bench.isRouted(to: bench.lab.hosts) }
-      try bench.awaitSpread(over: bench.lab.hosts)
-      try bench.lab.heal()
-      try bench.expectToLast("all are routed to", for: .seconds(2)) { bench.isRouted(to: bench.lab.hosts) }
-      try bench.stopRouter()
-      try bench.startRouter(.bird)
-      try bench.awaitSpread(over: bench.lab.hosts)
-      for log in bench.lab.hosts.map(bench.log) {
+    try Self.serving(size: 3, router: .bird) { cluster in
+      try cluster.inject(.cut(cluster.alpha, from: Array(cluster.hosts.dropFirst())))
+      try cluster.expectToLast("all are routed to", for: .seconds(3)) { cluster.isRouted(to: cluster.hosts) }
+      try cluster.awaitSpread(over: cluster.hosts)
+      try cluster.heal()
+      try cluster.expectToLast("all are routed to", for: .seconds(2)) { cluster.isRouted(to: cluster.hosts) }
+      try cluster.lab.stopRouter()
+      try cluster.startRouter(.bird)
+      try cluster.awaitSpread(over: cluster.hosts)
+      for log in cluster.hosts.map(cluster.log) {
         #expect(!LoggedEvent.all(in: log).matching("master", ["term": nil]).contains { $0["node"] != nil }, "\(log)")
         // Warnings of the mere risk have no event.
         #expect(!log.contains("split brain"), "\(log)")
@@ -95,21 +95,21 @@ struct AnycastTests {
     size: Int,
     router: RoutingDaemon.Kind,
     holdTime: Duration? = nil,
-    _ body: (RoutedBench) throws -> Void
+    _ body: (Cluster<RoutedPlan>) throws -> Void
   ) throws {
     var plan = RoutedPlan()
     // A lease that a busy machine lets expire would close the sessions.
     plan.interval = .seconds(1)
     (plan.size, plan.holdTime, plan.priorities, plan.group) = (size, holdTime, [], ["mode: anycast", RoutedPlan.probe])
-    try RoutedBench.run(plan, router: router) { bench in
-      try bench.startAgents()
-      try bench.awaitSpread(over: bench.lab.hosts)
-      try body(bench)
+    try Cluster.inRoutedLab(plan, router: router) { cluster in
+      try cluster.startDaemons()
+      try cluster.awaitSpread(over: cluster.hosts)
+      try body(cluster)
     }
   }
 }
 
-extension RoutedBench {
+extension Cluster where Plan == RoutedPlan {
   /// Waits until the router has routes to exactly these hosts, and checks that each of them serves some of the client's requests.
   func awaitSpread(over hosts: [Host], sourceLocation: SourceLocation = #_sourceLocation) throws {
     try awaitRoutes(to: hosts, within: .seconds(40))
@@ -141,12 +141,12 @@ private struct PingingClient {
     print(lost, "lost")
     """
 
-  init(in bench: RoutedBench) throws {
-    let (client, command): (Host, [String]) = (bench.lab.client, ["python3", "-c", Self.script])
+  init(in cluster: Cluster<RoutedPlan>) throws {
+    let (client, command): (Host, [String]) = (cluster.lab.client, ["python3", "-c", Self.script])
     let log: String = client.directory + "/asking.log"
-    let arguments: [String] = command + bench.plan.virtualAddresses
-    process = try ChildProcess(arguments, in: client.namespace, logPath: log, workspace: bench.lab.workspace)
-    try bench.wait(for: "the client") { Files.text(of: log) == "asking\n" }
+    let arguments: [String] = command + cluster.plan.virtualAddresses
+    process = try ChildProcess(arguments, in: client.namespace, logPath: log, workspace: cluster.lab.workspace)
+    try cluster.wait(for: "the client") { Files.text(of: log) == "asking\n" }
   }
 
   /// - Returns: Its verdict.

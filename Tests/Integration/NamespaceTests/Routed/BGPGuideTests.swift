@@ -23,7 +23,7 @@ struct BGPGuideTests {
       let command = try #require(spans.first { $0.hasPrefix(kind == .bird ? "birdc " : "vtysh -c ") })
       let question = String(kind == .bird ? command.dropFirst("birdc ".count) : command.split(separator: "'")[1])
       #expect(try daemon.ask(question).contains("203.0.113.10/32"))
-      try lab.freeze(hosts[0])
+      try cluster.inject(.powerOff(hosts[0]))
       try cluster.wait(for: "beta to serve") { lab.server(for: client) == "beta" }
       #expect(daemon.paths(to: "203.0.113.10").contains("192.0.2.11"), "alpha's route is outbid, not expired")
     }
@@ -64,7 +64,7 @@ struct BGPGuideTests {
         cluster.group(on: fabric.hosts[0])?.state == .master
       }
       #expect(!hasReturned)
-      try lab.freeze(fabric.hosts[1])
+      try cluster.inject(.powerOff(fabric.hosts[1]))
       try awaitService(by: "alpha")
       let sessions = try lab.shell(on: fabric.leaves[1], "ss -Htn state established dst 10.2.0.11 sport = 179")
       #expect(sessions.contains("10.2.0.11"), "beta's route is outbid, not expired")
@@ -86,7 +86,7 @@ struct BGPGuideTests {
       let vip = isManual ? "203.0.113.20" : "203.0.113.10"
       try cluster.settle()
       try cluster.wait(for: "alpha to serve") { lab.server(at: vip, for: client) == "alpha" }
-      try lab.freeze(hosts[0])
+      try cluster.inject(.powerOff(hosts[0]))
       if isManual {
         try cluster.wait(for: "the move to wait") { cluster.group(on: hosts[1])?.pendingMove != nil }
         _ = try cluster.agent.client(of: hosts[1]).handover(group: "db", to: "beta")

@@ -17,28 +17,30 @@ struct RoutedHolderTests {
 
   @Test("Only the master announces, a move resets its clients, and a new master beats a dead one's route")
   func moves() throws {
-    try RoutedBench.settled(Self.plan) { bench in
-      let (alpha, beta): (Host, Host) = (bench.alpha, bench.beta)
-      let sessions: [Set<String>] = bench.lab.hosts.map(bench.sessions)
-      #expect(bench.lab.hosts.map { bench.session(of: $0)?.announced } == [2, 0])
-      #expect(bench.status(of: alpha)?.groups.first?.virtualAddresses.map(\.announced) == [true, true])
-      #expect(bench.sessionMetrics(of: beta) == ["1"])
-      #expect(!bench.routerHasPaths(through: beta))
+    try Cluster.settledInRoutedLab(Self.plan) { cluster in
+      let (alpha, beta): (Host, Host) = (cluster.alpha, cluster.beta)
+      let sessions: [Set<String>] = cluster.hosts.map(cluster.sessions)
+      #expect(cluster.hosts.map { cluster.session(of: $0)?.announced } == [2, 0])
+      #expect(cluster.status(of: alpha)?.groups.first?.virtualAddresses.map(\.announced) == [true, true])
+      #expect(cluster.sessionMetrics(of: beta) == ["1"])
+      #expect(!cluster.routerHasPaths(through: beta))
 
-      let planned: [IdleConnection] = try bench.connect(to: alpha)
-      try bench.baton(alpha, "handover", "web", "--to", beta.name)
-      try bench.awaitService(by: beta)
-      try bench.wait(for: "the clients to be reset") { planned.allSatisfy(\.isClientEnded) }
-      #expect(!bench.routerHasPaths(through: alpha))
-      #expect(bench.lab.hosts.map(bench.sessions) == sessions)
+      let planned: [Connection] = try cluster.connect(to: alpha)
+      try cluster.baton(alpha, "handover", "web", "--to", beta.name)
+      try cluster.awaitService(by: beta)
+      try cluster.wait(for: "the clients to be reset") { planned.allSatisfy(\.isClientEnded) }
+      #expect(!cluster.routerHasPaths(through: alpha))
+      #expect(cluster.hosts.map(cluster.sessions) == sessions)
 
-      let waiting: [IdleConnection] = try bench.connect(to: beta)
-      try bench.wait(for: "alpha to know the connections") { bench.agent.listedConnections(on: alpha) >= waiting.count }
-      try bench.lab.powerOff(beta)
-      try bench.awaitRoutes(to: [alpha])
-      try bench.wait(for: "the clients to be reset") { waiting.allSatisfy(\.isClientEnded) }
-      try bench.awaitService(by: alpha)
-      #expect(bench.routerHasPaths(through: beta))
+      let waiting: [Connection] = try cluster.connect(to: beta)
+      try cluster.wait(for: "alpha to know the connections") {
+        cluster.agent.listedConnections(on: alpha) >= waiting.count
+      }
+      try cluster.inject(.powerOff(beta))
+      try cluster.awaitRoutes(to: [alpha])
+      try cluster.wait(for: "the clients to be reset") { waiting.allSatisfy(\.isClientEnded) }
+      try cluster.awaitService(by: alpha)
+      #expect(cluster.routerHasPaths(through: beta))
     }
   }
 
@@ -46,19 +48,19 @@ struct RoutedHolderTests {
   func resets(isDrained: Bool) throws {
     var plan: RoutedPlan = Self.plan
     if isDrained { plan.group.append("drain: 1s") }
-    try RoutedBench.settled(plan, router: .frr) { bench in
-      let planned: [IdleConnection] = try bench.connect(to: bench.alpha)
-      try bench.baton(bench.alpha, "handover", "web", "--to", bench.beta.name)
-      try bench.awaitRoutes(to: [bench.beta])
-      try bench.wait(for: "both ends to be reset") { planned.allSatisfy(\.isEnded) }
+    try Cluster.settledInRoutedLab(plan, router: .frr) { cluster in
+      let planned: [Connection] = try cluster.connect(to: cluster.alpha)
+      try cluster.baton(cluster.alpha, "handover", "web", "--to", cluster.beta.name)
+      try cluster.awaitRoutes(to: [cluster.beta])
+      try cluster.wait(for: "both ends to be reset") { planned.allSatisfy(\.isEnded) }
 
-      let waiting: [IdleConnection] = try bench.connect(to: bench.beta)
-      try bench.wait(for: "alpha to know the connections") {
-        bench.agent.listedConnections(on: bench.alpha) >= waiting.count
+      let waiting: [Connection] = try cluster.connect(to: cluster.beta)
+      try cluster.wait(for: "alpha to know the connections") {
+        cluster.agent.listedConnections(on: cluster.alpha) >= waiting.count
       }
       MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
-      try bench.lab.powerOff(bench.beta)
-      try bench.wait(for: "the clients to be reset") { waiting.allSatisfy(\.isClientEnded) }
+      try cluster.inject(.powerOff(cluster.beta))
+      try cluster.wait(for: "the clients to be reset") { waiting.allSatisfy(\.isClientEnded) }
     }
   }
 
@@ -67,10 +69,10 @@ struct RoutedHolderTests {
     arguments: [SIGKILL, SIGSTOP, SIGTERM]
   )
   func lease(signal: Int32) throws {
-    try RoutedBench.run(Self.plan) { bench in
-      try bench.start(on: bench.alpha)
-      try bench.awaitRoutes(to: [bench.alpha])
-      let daemon: ChildProcess = try #require(bench.agents[bench.alpha])
+    try Cluster.inRoutedLab(Self.plan) { cluster in
+      try cluster.start(on: cluster.alpha)
+      try cluster.awaitRoutes(to: [cluster.alpha])
+      let daemon: ChildProcess = try cluster.daemon(on: cluster.alpha)
       // The guardian as well, which would start another agent.
       let victims: [ProcessIdentity] = daemon.processes(.guardian) + daemon.processes(.agent)
       if signal == SIGTERM {
@@ -78,11 +80,11 @@ struct RoutedHolderTests {
       } else {
         for step in [SIGSTOP, signal] { for process in victims { process.signal(step) } }
       }
-      try bench.awaitRoutes(to: [], within: .seconds(5))
-      try bench.wait(for: "the session to end") { !bench.isConnected(bench.alpha) }
+      try cluster.awaitRoutes(to: [], within: .seconds(5))
+      try cluster.wait(for: "the session to end") { !cluster.isConnected(cluster.alpha) }
       guard signal == SIGSTOP else { return }
       for process in victims { process.signal(SIGCONT) }
-      try bench.awaitService(by: bench.alpha)
+      try cluster.awaitService(by: cluster.alpha)
     }
   }
 
@@ -90,40 +92,40 @@ struct RoutedHolderTests {
   func speaker(signal: Int32) throws {
     var plan: RoutedPlan = .patient
     plan.holdTime = .seconds(3)
-    try RoutedBench.settled(plan) { bench in
-      let before: Set<String> = bench.sessions(of: bench.alpha)
-      try #require(bench.agents[bench.alpha]?.family.first { $0.name == "baton-speaker" }).signal(signal)
-      try bench.wait(for: "another session") { !bench.sessions(of: bench.alpha).isSubset(of: before) }
-      try bench.awaitService(by: bench.alpha)
+    try Cluster.settledInRoutedLab(plan) { cluster in
+      let before: Set<String> = cluster.sessions(of: cluster.alpha)
+      try #require(cluster.daemons[cluster.alpha]?.family.first { $0.name == "baton-speaker" }).signal(signal)
+      try cluster.wait(for: "another session") { !cluster.sessions(of: cluster.alpha).isSubset(of: before) }
+      try cluster.awaitService(by: cluster.alpha)
     }
   }
 
   @Test("A node without a session ranks behind one that has one")
   func rank() throws {
-    try RoutedBench.settled { bench in
-      try bench.router?.ask("disable n0")
-      try bench.awaitService(by: bench.beta)
-      #expect(bench.status(of: bench.alpha)?.groups.first?.state == .backup)
-      try bench.router?.ask("enable n0")
-      try bench.awaitService(by: bench.alpha)
+    try Cluster.settledInRoutedLab { cluster in
+      try cluster.router?.ask("disable n0")
+      try cluster.awaitService(by: cluster.beta)
+      #expect(cluster.status(of: cluster.alpha)?.groups.first?.state == .backup)
+      try cluster.router?.ask("enable n0")
+      try cluster.awaitService(by: cluster.alpha)
     }
   }
 
   @Test("A master that still answers but is not heard is replaced: there is no echo check")
   func noPing() throws {
-    try RoutedBench.settled(Self.plan) { bench in
+    try Cluster.settledInRoutedLab(Self.plan) { cluster in
       let rules: String = "add table inet f; add chain inet f c { type filter hook forward priority 0; }"
-      try bench.lab.shell(on: bench.lab.router, "nft '\(rules); add rule inet f c udp dport 7112 drop'")
-      try bench.awaitService(by: bench.beta)
+      try cluster.lab.shell(on: cluster.lab.router, "nft '\(rules); add rule inet f c udp dport 7112 drop'")
+      try cluster.awaitService(by: cluster.beta)
       // Without a witness both hold the VIP, which also shows that the watch can see two holders.
-      let watch = try HolderWatch(of: RoutedLab.virtualAddresses[0], in: bench.lab)
+      let watch = try HolderWatch(of: RoutedLab.virtualAddresses[0], in: cluster.lab)
       MonotonicClock.sleep(for: .milliseconds(200))
       #expect(try watch.stop().twoHosts > .zero)
 
-      try bench.lab.shell(on: bench.lab.router, "nft delete table inet f")
-      try bench.wait(for: "one master, to which the routes lead") {
-        let masters: [Host] = bench.lab.hosts.filter { bench.status(of: $0)?.groups.first?.state == .master }
-        return masters.count == 1 && bench.isRouted(to: masters)
+      try cluster.lab.shell(on: cluster.lab.router, "nft delete table inet f")
+      try cluster.wait(for: "one master, to which the routes lead") {
+        let masters: [Host] = cluster.hosts.filter { cluster.status(of: $0)?.groups.first?.state == .master }
+        return masters.count == 1 && cluster.isRouted(to: masters)
       }
     }
   }
@@ -132,16 +134,16 @@ struct RoutedHolderTests {
   func drain() throws {
     var plan: RoutedPlan = Self.plan
     plan.group.append("drain: 3s")
-    try RoutedBench.settled(plan) { bench in
-      let open: [IdleConnection] = try bench.connect(to: bench.alpha)
-      bench.router?.process.signal(SIGSTOP)
-      try bench.agent.handOver(from: bench.alpha, to: bench.beta)
-      try bench.expectToLast("alpha serves old and new connections") {
-        open.allSatisfy { $0.carries() } && plan.virtualAddresses.allSatisfy { bench.server(at: $0) == "alpha" }
+    try Cluster.settledInRoutedLab(plan) { cluster in
+      let open: [Connection] = try cluster.connect(to: cluster.alpha)
+      cluster.router?.process.signal(SIGSTOP)
+      try cluster.agent.handOver(from: cluster.alpha, to: cluster.beta)
+      try cluster.expectToLast("alpha serves old and new connections", for: .seconds(1)) {
+        open.allSatisfy { $0.carries() } && plan.virtualAddresses.allSatisfy { cluster.server(at: $0) == "alpha" }
       }
-      bench.router?.process.signal(SIGCONT)
-      try bench.awaitService(by: bench.beta)
-      try bench.wait(for: "the rest to be reset") { open.allSatisfy(\.isEnded) }
+      cluster.router?.process.signal(SIGCONT)
+      try cluster.awaitService(by: cluster.beta)
+      try cluster.wait(for: "the rest to be reset") { open.allSatisfy(\.isEnded) }
     }
   }
 

@@ -10,47 +10,47 @@ import Testing
 struct RoutingDaemonGuideTests {
   @Test("The routes follow the VIPs through each failure that the guide lists", arguments: RoutingDaemon.Kind.allCases)
   func failures(kind: RoutingDaemon.Kind) throws {
-    try Self.inLab(kind, isAnycast: false) { bench, daemons in
-      let (alpha, beta): (Host, Host) = (bench.alpha, bench.beta)
+    try Self.inLab(kind, isAnycast: false) { cluster, daemons in
+      let (alpha, beta): (Host, Host) = (cluster.alpha, cluster.beta)
       func awaitMaster(_ host: Host, within timeout: Duration = .seconds(20)) throws {
-        try bench.awaitRoutes(to: [host], within: timeout)
-        try bench.awaitService(by: host)
+        try cluster.awaitRoutes(to: [host], within: timeout)
+        try cluster.awaitService(by: host)
       }
-      try bench.settle()
-      #expect(bench.lab.hosts.map(bench.lab.routeCount) == [2, 0], "only the VIPs are exported")
-      try bench.expectToLast("refreshed VIPs stay routed", for: .seconds(4)) { bench.isRouted(to: [alpha]) }
+      try cluster.settle()
+      #expect(cluster.hosts.map(cluster.lab.routeCount) == [2, 0], "only the VIPs are exported")
+      try cluster.expectToLast("refreshed VIPs stay routed", for: .seconds(4)) { cluster.isRouted(to: [alpha]) }
 
-      try bench.baton(alpha, "maintenance", "on")
+      try cluster.baton(alpha, "maintenance", "on")
       try awaitMaster(beta)
-      try bench.baton(alpha, "maintenance", "off")
+      try cluster.baton(alpha, "maintenance", "off")
       try awaitMaster(alpha)
 
       // Only the VIPs' lifetime ends these routes.
-      bench.agents[alpha]?.kill(.everything)
+      try cluster.inject(.kill(alpha))
       try awaitMaster(beta, within: .seconds(8))
-      try bench.start(on: alpha)
+      try cluster.start(on: alpha)
       try awaitMaster(alpha)
 
       daemons[0].end()
       try awaitMaster(beta)
 
       // Only BFD ends these: the hold time is minutes.
-      try bench.lab.powerOff(beta)
-      try bench.awaitRoutes(to: [], within: .seconds(5))
+      try cluster.inject(.powerOff(beta))
+      try cluster.awaitRoutes(to: [], within: .seconds(5))
     }
   }
 
   @Test("With anycast, BFD withdraws a node that has lost power", arguments: RoutingDaemon.Kind.allCases)
   func anycast(kind: RoutingDaemon.Kind) throws {
-    try Self.inLab(kind, isAnycast: true) { bench, _ in
-      try bench.awaitSpread(over: bench.lab.hosts)
-      try bench.baton(bench.beta, "maintenance", "on")
-      try bench.awaitSpread(over: [bench.alpha])
-      try bench.baton(bench.beta, "maintenance", "off")
-      try bench.awaitSpread(over: bench.lab.hosts)
-      try bench.lab.powerOff(bench.beta)
-      try bench.awaitRoutes(to: [bench.alpha], within: .seconds(5))
-      try bench.awaitSpread(over: [bench.alpha])
+    try Self.inLab(kind, isAnycast: true) { cluster, _ in
+      try cluster.awaitSpread(over: cluster.hosts)
+      try cluster.baton(cluster.beta, "maintenance", "on")
+      try cluster.awaitSpread(over: [cluster.alpha])
+      try cluster.baton(cluster.beta, "maintenance", "off")
+      try cluster.awaitSpread(over: cluster.hosts)
+      try cluster.inject(.powerOff(cluster.beta))
+      try cluster.awaitRoutes(to: [cluster.alpha], within: .seconds(5))
+      try cluster.awaitSpread(over: [cluster.alpha])
     }
   }
 
@@ -58,28 +58,28 @@ struct RoutingDaemonGuideTests {
   private static func inLab(
     _ kind: RoutingDaemon.Kind,
     isAnycast: Bool,
-    _ body: (RoutedBench, [RoutingDaemon]) throws -> Void
+    _ body: (Cluster<RoutedPlan>, [RoutingDaemon]) throws -> Void
   ) throws {
     let guide = try Guide("RoutingDaemons.md")
     var plan = RoutedPlan()
     // The longest interval at which the VIPs still have their shortest lifetime.
     (plan.announces, plan.interval) = (false, .milliseconds(750))
-    try RoutedBench.run(plan, router: nil) { bench in
-      var router: RouterPlan = plan.router(in: bench.lab)
+    try Cluster.inRoutedLab(plan, router: nil) { cluster in
+      var router: RouterPlan = plan.router(in: cluster.lab)
       for index in router.neighbors.indices { router.neighbors[index].options = ["bfd on"] }
-      try bench.startRouter(.bird, router, adding: "protocol bfd {}")
-      let daemons: [RoutingDaemon] = try bench.lab.hosts.map { try startDaemon(kind, on: $0, bench, guide) }
-      for host in bench.lab.hosts {
+      try cluster.startRouter(.bird, router, adding: "protocol bfd {}")
+      let daemons: [RoutingDaemon] = try cluster.hosts.map { try startDaemon(kind, on: $0, cluster, guide) }
+      for host in cluster.hosts {
         var group: String = try guide.block(with: "groups:").replacing("/usr/local/bin", with: host.directory)
         if isAnycast { group = group.replacing("priority: { alpha: 200, beta: 100 }", with: "mode: anycast") }
-        let head: Substring = plan.text(for: host, in: bench.lab).split(separator: "groups:")[0]
-        try bench.write(text: head + group, on: host)
+        let head: Substring = plan.text(for: host, in: cluster.lab).split(separator: "groups:")[0]
+        try cluster.write(text: head + group, on: host)
       }
-      try bench.wait(for: "BFD with both hosts", within: .seconds(40)) {
-        ((try? bench.router?.ask("show bfd sessions")) ?? "").ranges(of: " Up ").count == 2
+      try cluster.wait(for: "BFD with both hosts", atMost: .seconds(40)) {
+        ((try? cluster.router?.ask("show bfd sessions")) ?? "").ranges(of: " Up ").count == 2
       }
-      try bench.startAgents()
-      try body(bench, daemons)
+      try cluster.startDaemons()
+      try body(cluster, daemons)
     }
   }
 
@@ -87,14 +87,14 @@ struct RoutingDaemonGuideTests {
   private static func startDaemon(
     _ kind: RoutingDaemon.Kind,
     on host: Host,
-    _ bench: RoutedBench,
+    _ cluster: Cluster<RoutedPlan>,
     _ guide: Guide
   ) throws -> RoutingDaemon {
     func block(with words: String) throws -> String {
-      try guide.block(with: words).replacing("192.0.2.1", with: bench.lab.gateways(of: host)[0])
+      try guide.block(with: words).replacing("192.0.2.1", with: cluster.lab.gateways(of: host)[0])
     }
     // Another address on `lo`, which the filters must keep back.
-    try bench.lab.shell(on: host, "ip address add 10.99.0.\(host.number + 1)/32 dev lo")
+    try cluster.lab.shell(on: host, "ip address add 10.99.0.\(host.number + 1)/32 dev lo")
     let sockets: String = "\(host.directory)/\(kind.rawValue)"
     let script: String = try block(with: kind == .bird ? "birdc" : "vtysh")
       .replacing("birdc", with: "birdc -s \(sockets)/control")
@@ -105,6 +105,6 @@ struct RoutingDaemonGuideTests {
       case .bird: "router id \(host.addresses[0]);\nprotocol device {}\n" + (try block(with: "protocol direct"))
       case .frr: try block(with: "router bgp")
       }
-    return try RoutingDaemon(kind, configuration: text, on: host, workspace: bench.lab.workspace, withBFD: true)
+    return try RoutingDaemon(kind, configuration: text, on: host, workspace: cluster.lab.workspace, withBFD: true)
   }
 }

@@ -12,11 +12,12 @@ extension Topology {
   }
 
   /// Starts servers on all hosts but a witness, and then Baton.
-  func start(_ file: String, on hosts: [Host], serving servers: [Server] = [.web]) throws -> TopologyCluster {
-    for host in hosts where host.name != "witness" {
-      try Service.waitUntilAllListen(servers.map { try Service($0, on: host, workspace: workspace, fallback: nil) })
-    }
-    return try TopologyCluster(file, on: hosts, agent: try Baton(directory: BatonTests.programs), in: self)
+  func start(_ file: String, on hosts: [Host], serving servers: [Server] = [.web]) throws -> Cluster<SharedFile> {
+    let agent = try Baton(directory: BatonTests.programs)
+    let cluster = try Cluster(of: hosts, in: self, plan: SharedFile(file), agent: agent)
+    try cluster.startServices(servers, on: hosts.filter { $0.name != "witness" })
+    try cluster.startDaemons()
+    return cluster
   }
 
   /// The name of the host that answers a client; nil when none does.

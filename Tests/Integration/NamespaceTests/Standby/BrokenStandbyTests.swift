@@ -19,7 +19,7 @@ extension BatonTests {
       for seed in seeds {
         var dice = SeededGenerator(seed: seed)
         for fault in StandbyFault.allCases {
-          try DaemonPair.inLab { pair in table.add(try ["\(seed)"] + run(fault, in: StandbyLab(pair), &dice)) }
+          try Cluster.inLab { pair in table.add(try ["\(seed)"] + run(fault, in: StandbyLab(pair), &dice)) }
         }
       }
     }
@@ -39,7 +39,7 @@ extension BatonTests {
       MonotonicClock.sleep(for: .milliseconds(Int.random(in: 500...1500, using: &dice)))
       alarm = try lab.alarm()
 
-      if death == .powerOff { try pair.lab.inject(.powerOff(pair.alpha)) }
+      if death == .powerOff { try pair.inject(.powerOff(pair.alpha)) }
       try pair.end(pair.alpha, by: death == .stop ? SIGTERM : SIGKILL)
       let works = happens(within: .seconds(alarm == nil ? 20 : 3)) { lab.serves(pair.beta) }
       #expect(fault.isHarmless ? works && alarm == nil : works || alarm != nil, "\(name), then \(death)")

@@ -1,5 +1,6 @@
 // Ways to break beta, the standby.
 
+import Drill
 import Glibc
 import Testbed
 
@@ -41,7 +42,7 @@ enum StandbyFault: CaseIterable {
     case .probeFails: try Files.write("#!/bin/sh\nexit 1\n", to: bin + "probe")
     case .interfaceMissing: try pair.ip(beta.namespace, "link", "del", "v9")
     case .interfaceDown: try pair.ip(beta.namespace, "link", "set", "v9", "down")
-    case .cablePulled: try pair.lab.inject(.cablePulled(beta, path: 0))
+    case .cablePulled: try pair.inject(.cablePulled(beta, path: 0))
     case .firewallIn, .firewallOut:
       let chain = self == .firewallIn ? "input" : "output"
       try pair.nft(
@@ -57,7 +58,7 @@ enum StandbyFault: CaseIterable {
       try reload { ($0.group, $0.virtualAddresses, $0.provider) = ("mail", ["10.77.0.101/24"], nil) }
     case .maintenance: _ = try pair.baton(beta, "maintenance", "on")
     case .stopped: try pair.end(beta, by: SIGTERM)
-    case .frozen: for process in try pair.process(of: beta).processes(.everything) { process.signal(SIGSTOP) }
+    case .frozen: try pair.inject(.freeze(beta))
     }
   }
 }

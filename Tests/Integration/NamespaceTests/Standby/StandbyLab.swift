@@ -1,19 +1,20 @@
 // A pair with hooks, a probe and a provider. Both hosts have one configuration, but their own programs and users.
 
 import Control
+import Drill
 import Glibc
 import Testbed
 import Testing
 
 struct StandbyLab {
-  let pair: DaemonPair
+  let pair: Cluster<DaemonPlan>
   private(set) var plan = DaemonPlan()
 
   static let secondAddress = "10.9.0.10"
   private var shared: String { pair.lab.directory }
 
   /// Returns when alpha serves.
-  init(_ pair: DaemonPair) throws {
+  init(_ pair: Cluster<DaemonPlan>) throws {
     self.pair = pair
     let bin = shared + "/bin"
     try Files.makeDirectory(bin)
@@ -31,7 +32,7 @@ struct StandbyLab {
       esac
       """,
     ]
-    for host in pair.lab.hosts {
+    for host in pair.hosts {
       try Files.makeDirectory(host.directory + "/bin")
       for (name, text) in scripts {
         try Files.write("#!/bin/sh\n\(text)\n", to: host.directory + "/bin/" + name, mode: 0o755)
@@ -62,7 +63,7 @@ struct StandbyLab {
   /// The first failed check of `diagnose` on alpha; nil if it exits with 0.
   func alarm() throws -> String? {
     let diagnose = [BatonTests.programs + "/baton", "diagnose", "--runtime-directory", pair.runtime(of: pair.alpha)]
-    let (status, output) = try DaemonPair.ending(entering(pair.alpha) + diagnose)
+    let (status, output) = try Cluster.ending(entering(pair.alpha) + diagnose)
     guard status != 0 else { return nil }
     return output.split(separator: "\n").first { $0.hasPrefix("FAIL") }.map(String.init) ?? output
   }

@@ -14,29 +14,29 @@ extension RoutedPlan {
   }
 }
 
-extension RoutedBench {
+extension Cluster where Plan == RoutedPlan {
   /// Gives a lab without agents to a test, and takes everything away afterwards.
-  static func run(
+  static func inRoutedLab(
     _ plan: RoutedPlan = .patient,
     router: RoutingDaemon.Kind? = .bird,
-    _ body: (RoutedBench) throws -> Void
+    _ body: (Cluster) throws -> Void
   ) throws {
     let workspace = try Workspace()
     defer { workspace.close() }
     let agent = try Baton(directory: BatonTests.programs)
-    try body(try RoutedBench(agent: agent, plan: plan, router: router, workspace: workspace))
+    try body(try Cluster(agent: agent, plan: plan, router: router, workspace: workspace))
   }
 
   /// Gives a lab to a test in which alpha is master.
-  static func settled(
+  static func settledInRoutedLab(
     _ plan: RoutedPlan = .patient,
     router: RoutingDaemon.Kind = .bird,
-    _ body: (RoutedBench) throws -> Void
+    _ body: (Cluster) throws -> Void
   ) throws {
-    try run(plan, router: router) { bench in
-      try bench.startAgents()
-      try bench.settle()
-      try body(bench)
+    try inRoutedLab(plan, router: router) { cluster in
+      try cluster.startDaemons()
+      try cluster.settle()
+      try body(cluster)
     }
   }
 
@@ -55,8 +55,8 @@ extension RoutedBench {
   }
 
   /// A connection from the client to each VIP, which a host must be serving.
-  func connect(to host: Host) throws -> [IdleConnection] {
-    try plan.virtualAddresses.map { try IdleConnection(from: lab.client.namespace, to: $0, servedIn: host.namespace) }
+  func connect(to host: Host) throws -> [Connection] {
+    try plan.virtualAddresses.map { try Connection(from: lab.client.namespace, to: $0, servedIn: host.namespace) }
   }
 
   /// A host's first session, as it reports it.
@@ -80,14 +80,22 @@ extension RoutedBench {
     zip(RoutedLab.virtualAddresses, host.addresses).contains { router?.paths(to: $0).contains($1) == true }
   }
 
-  /// Checks that a state lasts: for what must not happen there is nothing to wait for.
-  func expectToLast(
-    _ what: String,
-    for span: Duration = .seconds(1),
-    sourceLocation: SourceLocation = #_sourceLocation,
-    _ condition: () -> Bool
-  ) throws {
-    let hasEnded: Bool = MonotonicClock.wait(atMost: span, every: .milliseconds(50)) { !condition() }
-    try #require(!hasEnded, "\(what), but not for long\n\(logTails)", sourceLocation: sourceLocation)
+  /// Whether a host's kernel has a connection to the router's daemon.
+  func isConnected(_ host: Host) -> Bool { !sessions(of: host).isEmpty }
+
+  /// Both ends of each of a host's BGP connections, with their ports. A session that began anew has another.
+  func sessions(of host: Host) -> Set<String> {
+    let command: [String] = ["ss", "-N", host.namespace, "-Htn", "state", "established", "dport", "179"]
+    let lines: [Substring] = ((try? Tool.run(command)) ?? "").split(separator: "\n")
+    return Set(lines.map { $0.split(separator: " ").suffix(2).joined(separator: " ") })
+  }
+
+  /// Runs the command line on a host against its agent.
+  ///
+  /// - Returns: What it printed, if it succeeded.
+  @discardableResult
+  func baton(_ host: Host, _ arguments: String...) throws -> String {
+    let place: [String] = ["--runtime-directory", agent.runtimeDirectory(of: host)]
+    return try Tool.run(["ip", "netns", "exec", host.namespace, agent.tool] + arguments + place)
   }
 }

@@ -1,5 +1,5 @@
-// Two real daemons in a lab, to be configured, signalled, asked and killed by a test. Everything is seen from outside:
-// over the control socket, by the command line, or in the kernel's tables.
+// Steps of the tests that configure, signal, query and kill real daemons on a flat network. They observe everything from
+// outside: over the control socket, through the command line, or in the kernel's tables.
 
 import Base
 import Control
@@ -8,35 +8,19 @@ import Glibc
 import Testbed
 import Testing
 
-/// A pair of daemons, one on each host of a lab.
-final class DaemonPair {
-  let lab: Lab
-  private let workspace: Workspace
-  private var daemons: [Host: ChildProcess] = [:]
-
-  /// The host that ranks higher.
-  var alpha: Host { lab.hosts[0] }
-  var beta: Host { lab.hosts[1] }
-
-  private init(workspace: Workspace, paths: Int, size: Int) throws {
-    self.workspace = workspace
-    lab = try Lab(workspace: workspace, paths: paths, size: size)
-  }
-
+extension Cluster where Plan == DaemonPlan {
   /// Gives a lab without daemons to a test, and takes everything away afterwards.
-  static func inLab(paths: Int = 1, size: Int = 2, _ body: (DaemonPair) throws -> Void) throws {
+  static func inLab(paths: Int = 1, size: Int = 2, _ body: (Cluster) throws -> Void) throws {
     let workspace = try Workspace()
     defer { workspace.close() }
-    let pair = try DaemonPair(workspace: workspace, paths: paths, size: size)
-    let key = DaemonKey(id: 1)
-    for host in pair.lab.hosts { try pair.write(keys: [key], on: host) }
-    try body(pair)
+    let lab = try Lab(workspace: workspace, paths: paths, size: size)
+    try body(try Cluster(of: lab.hosts, in: lab, plan: DaemonPlan(), agent: try patientBaton(in: BatonTests.programs)))
   }
 
   /// Gives a settled pair to a test, alpha being master.
-  static func settled(paths: Int = 1, _ plan: DaemonPlan = DaemonPlan(), _ body: (DaemonPair) throws -> Void) throws {
+  static func settled(paths: Int = 1, _ plan: DaemonPlan = DaemonPlan(), _ body: (Cluster) throws -> Void) throws {
     try inLab(paths: paths) { pair in
-      for host in pair.lab.hosts {
+      for host in pair.hosts {
         try pair.write(plan, on: host)
         try pair.start(on: host)
         // Without preemption, beta would keep the group if alpha were slow to start.
@@ -49,79 +33,51 @@ final class DaemonPair {
 
   // MARK: Files and processes
 
-  func configurationPath(on host: Host) -> String { host.directory + "/baton.yaml" }
-
-  func write(_ plan: DaemonPlan, on host: Host) throws {
-    try Files.write(plan.text(for: host, in: lab), to: configurationPath(on: host))
-  }
-
   func write(keys: [DaemonKey], on host: Host) throws {
     try Files.write(keys.map { $0.line + "\n" }.joined(), to: host.directory + "/key", mode: 0o600)
   }
 
   /// Starts the service that `/health` belongs to.
   func startServices() throws {
-    let services = try lab.hosts.map {
-      try Service(on: $0, workspace: workspace, fallback: [BatonTests.programs + "/failover-drill", "serve"])
-    }
-    try wait(for: "the services to listen") { services.allSatisfy(\.isListening) }
+    try startServices(on: hosts, fallback: [BatonTests.programs + "/failover-drill", "serve"])
   }
 
-  /// Starts the daemon of a host, with the file that was written.
+  /// Starts the daemon of a host through `env`.
   ///
-  /// - Parameter environment: What to set for it, as `NAME=VALUE`, and then a command that begins another one, if any.
-  func start(on host: Host, environment: [String] = [], programs: String = BatonTests.programs) throws {
-    let command = [
-      programs + "/batond", "--config", configurationPath(on: host),
-      "--runtime-directory", runtime(of: host),
-    ]
-    try Files.makeDirectory(runtime(of: host))
-    daemons[host] = try ChildProcess(
-      ["env"] + environment + command,
-      in: host.namespace,
-      logPath: logPath(on: host),
-      workspace: workspace,
-      guardian: "baton-guardian"
-    )
+  /// - Parameter environment: Variables as `NAME=VALUE`, optionally followed by a wrapper command such as `prlimit`.
+  func start(on host: Host, environment: [String]) throws {
+    var wrapped: Baton = agent
+    wrapped.wrapper = ["env"] + environment
+    try start(on: host, as: wrapped)
   }
 
-  /// Starts another program on a host.
-  func program(_ command: [String], on host: Host) throws -> ChildProcess {
-    try ChildProcess(command, in: host.namespace, logPath: host.directory + "/program.log", workspace: workspace)
+  /// The programs in a directory, with a control client that waits as long as the command line does.
+  static func patientBaton(in directory: String) throws -> Baton {
+    var baton = try Baton(directory: directory)
+    baton.isPatient = true
+    return baton
   }
 
   /// The agent's process on a host, which is not the one that was started.
   func agent(of host: Host) throws -> pid_t { pid_t(try #require(status(of: host)?.lease).agent) }
 
-  func process(of host: Host) throws -> ChildProcess {
-    try #require(daemons[host], "\(host.name) has no daemon")
-  }
-
   /// Ends the daemon of a host by a signal, its guardian included.
   func end(_ host: Host, by signal: Int32) throws {
-    let daemon = try process(of: host)
+    let daemon: ChildProcess = try daemon(on: host)
     if signal == SIGKILL { daemon.kill(.everything) } else { daemon.signal(signal) }
-    try #require(daemon.waitForEnd(atMost: .seconds(15)), "it goes on\n\(logTails)")
+    try #require(daemon.waitForEnd(atMost: .seconds(15)), "it goes on\n\(report)")
   }
 
   /// Has the daemon of a host read its files again, and waits until they are in force.
   func reload(_ host: Host) throws {
     let before = try lastEvent(of: host)
-    try process(of: host).signal(SIGHUP)
+    try daemon(on: host).signal(SIGHUP)
     try wait(for: "the new configuration on \(host.name)") {
       events(of: host, since: before).contains { $0.kind == "configuration" }
     }
   }
 
   // MARK: What the daemons say
-
-  func client(of host: Host) -> ControlClient { ControlClient(path: ControlSocket.path(in: runtime(of: host))) }
-
-  /// What the daemon of a host reports; nil while it cannot be asked.
-  func status(of host: Host) -> StatusReport? { try? client(of: host).status() }
-
-  /// The one group, as a host reports it.
-  func group(on host: Host) -> GroupReport? { status(of: host)?.groups.first }
 
   /// What a host reports of the other one.
   func peer(of host: Host) -> NodeReport? { status(of: host)?.nodes.first { !$0.isHere } }
@@ -138,11 +94,6 @@ final class DaemonPair {
   func lastEvent(of host: Host) throws -> UInt64 {
     try client(of: host).events().last?.sequence ?? 0
   }
-
-  func log(of host: Host) -> String { Files.text(of: logPath(on: host)) ?? "" }
-
-  /// The events in a host's log, which outlasts its agents and needs no control socket.
-  func loggedEvents(of host: Host) -> [LoggedEvent] { LoggedEvent.all(in: log(of: host)) }
 
   /// Runs the command line against the daemon of a host.
   ///
@@ -224,35 +175,6 @@ final class DaemonPair {
 
   // MARK: Waiting
 
-  /// Waits for a state; a test fails that waits in vain.
-  func wait(
-    for what: String,
-    atMost timeout: Duration = .seconds(20),
-    sourceLocation: SourceLocation = #_sourceLocation,
-    until condition: () -> Bool
-  ) throws {
-    let deadline = MonotonicClock.now + timeout
-    while !condition() {
-      let isInTime = MonotonicClock.now < deadline
-      try #require(isInTime, "waited in vain for \(what)\n\(logTails)", sourceLocation: sourceLocation)
-      MonotonicClock.sleep(for: .milliseconds(20))
-    }
-  }
-
-  /// Checks that a state lasts, looking at it all the while: for what must not happen there is nothing to wait for.
-  func expectToLast(
-    _ what: String,
-    for span: Duration = .milliseconds(1500),
-    sourceLocation: SourceLocation = #_sourceLocation,
-    _ condition: () -> Bool
-  ) throws {
-    let end = MonotonicClock.now + span
-    repeat {
-      try #require(condition(), "\(what), but not for long\n\(logTails)", sourceLocation: sourceLocation)
-      MonotonicClock.sleep(for: .milliseconds(20))
-    } while MonotonicClock.now < end
-  }
-
   /// Whether one host holds the addresses, and both say so.
   func isHeld(by master: Host) -> Bool {
     lab.hosts.allSatisfy { host in
@@ -286,21 +208,13 @@ final class DaemonPair {
 
   // MARK: Before and after
 
-  /// A moment that a later one is compared with.
-  struct Mark {
-    let term: UInt64
-    let master: String?
-    /// The last event of each host.
-    let events: [UInt64]
-  }
-
-  func mark() throws -> Mark {
+  func mark() throws -> ClusterMark {
     let group = try #require(self.group(on: alpha))
-    return Mark(term: group.term, master: group.master, events: try lab.hosts.map(lastEvent))
+    return ClusterMark(term: group.term, master: group.master, events: try lab.hosts.map(lastEvent))
   }
 
   /// Checks that the same node has been master all the time, in the same term, on both hosts' word.
-  func expectSameMaster(since mark: Mark, sourceLocation: SourceLocation = #_sourceLocation) {
+  func expectSameMaster(since mark: ClusterMark, sourceLocation: SourceLocation = #_sourceLocation) {
     for (host, event) in zip(lab.hosts, mark.events) {
       let group = self.group(on: host)
       #expect(group?.term == mark.term, "term on \(host.name)", sourceLocation: sourceLocation)
@@ -309,16 +223,12 @@ final class DaemonPair {
       #expect(transitions == [], "on \(host.name)", sourceLocation: sourceLocation)
     }
   }
+}
 
-  // MARK: Helpers
-
-  func runtime(of host: Host) -> String { host.directory + "/run" }
-
-  private func logPath(on host: Host) -> String { host.directory + "/agent.log" }
-
-  private var logTails: String {
-    lab.hosts.map { host in
-      "--- \(host.name)\n" + Files.tail(of: logPath(on: host), lines: 20).joined(separator: "\n")
-    }.joined(separator: "\n")
-  }
+/// A moment that a later one is compared with.
+struct ClusterMark {
+  let term: UInt64
+  let master: String?
+  /// The last event of each host.
+  let events: [UInt64]
 }

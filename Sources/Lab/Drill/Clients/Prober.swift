@@ -76,15 +76,6 @@ package final class Prober: Sendable {
   package var latestHost: Int? { attempts.withLock { $0.last?.host } }
 
   private static let latest = 20
-
-  /// Where the service listens.
-  static func address(of host: String) -> sockaddr_in {
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = Service.port.bigEndian
-    inet_pton(AF_INET, host, &address.sin_addr)
-    return address
-  }
 }
 
 /// The client's loop.

@@ -7,7 +7,7 @@ import Glibc
 import Testbed
 
 /// A cluster on its way from one release to another.
-final class MixedCluster {
+final class UpgradeSteps {
   /// Something that was done to the cluster.
   struct Step {
     /// How long it took until the cluster had recovered.
@@ -19,24 +19,24 @@ final class MixedCluster {
   }
 
   private let upgrade: Upgrade
-  private let bench: Bench
+  private let cluster: Cluster<ClusterPlan>
   /// The release of each host's agent.
   private var releases: [Release]
   private var steps: [Step] = []
 
-  /// - Parameter bench: Where the older release runs on all hosts.
-  init(_ upgrade: Upgrade, on bench: Bench) {
+  /// - Parameter cluster: Where the older release runs on all hosts.
+  init(_ upgrade: Upgrade, on cluster: Cluster<ClusterPlan>) {
     self.upgrade = upgrade
-    self.bench = bench
-    releases = bench.lab.hosts.map { _ in upgrade.old }
+    self.cluster = cluster
+    releases = cluster.hosts.map { _ in upgrade.old }
   }
 
   /// Brings all hosts to the later release.
   func goForth() throws(DrillError) -> [Step] {
-    if upgrade.manner == .newKey { try reload(bench.alpha, adding: upgrade.newLine, isRefused: true) }
+    if upgrade.manner == .newKey { try reload(cluster.alpha, adding: upgrade.newLine, isRefused: true) }
     try change(to: upgrade.new)
     if upgrade.manner == .newKey {
-      for host in bench.lab.hosts { try reload(host, adding: upgrade.newLine) }
+      for host in cluster.hosts { try reload(host, adding: upgrade.newLine) }
     }
     return takeSteps()
   }
@@ -44,7 +44,7 @@ final class MixedCluster {
   /// Brings them back to the older one, which must not find a key that it does not know.
   func goBack() throws(DrillError) -> [Step] {
     if upgrade.manner == .newKey {
-      for host in bench.lab.hosts { try reload(host) }
+      for host in cluster.hosts { try reload(host) }
     }
     try change(to: upgrade.old)
     return takeSteps()
@@ -57,8 +57,8 @@ final class MixedCluster {
 
   private func change(to release: Release) throws(DrillError) {
     switch upgrade.manner {
-    case .standbyFirst, .newKey: for host in bench.lab.hosts.reversed() { try restart(host, as: release) }
-    case .masterFirst: for host in bench.lab.hosts { try restart(host, as: release) }
+    case .standbyFirst, .newKey: for host in cluster.hosts.reversed() { try restart(host, as: release) }
+    case .masterFirst: for host in cluster.hosts { try restart(host, as: release) }
     case .guardianKilled: try replaceProgram(by: release, killing: [.guardian, .agent])
     case .agentKilled: try replaceProgram(by: release, killing: [.agent, .guardian])
     }
@@ -70,12 +70,8 @@ final class MixedCluster {
   private func restart(_ host: Host, as release: Release) throws(DrillError) {
     try install(release, on: host)
     try step("restarting \(host.name) with \(release.version)") { () throws(DrillError) in
-      let process = bench.agents[host.number]
-      process.signal(SIGTERM)
-      guard process.waitForEnd(atMost: .seconds(10)) else {
-        throw DrillError("stop", "batond on \(host.name)", "it goes on")
-      }
-      try bench.restartAgent(on: host, as: release.agent)
+      try cluster.stop(host)
+      try cluster.start(on: host, as: release.agent)
       releases[host.number] = release
     }
   }
@@ -83,20 +79,20 @@ final class MixedCluster {
   /// Replaces the master's program while it runs, and kills its processes one after the other. In between, guardian and agent
   /// are of two releases.
   private func replaceProgram(by release: Release, killing parts: [ChildProcess.Part]) throws(DrillError) {
-    let master = bench.alpha
+    let master = cluster.alpha
+    let process: ChildProcess = try cluster.daemon(on: master)
     try install(release, on: master)
     for part in parts {
       try step("killing the \(part.rawValue) of \(master.name); the next one is \(release.version)") {
-        let process = bench.agents[master.number]
         let victims = process.processes(part)
         process.kill(part, known: victims)
-        bench.expect("another \(part.rawValue)") {
+        cluster.expect("another \(part.rawValue)") {
           let successors = process.processes(part)
           return !successors.isEmpty && !successors.contains(where: victims.contains)
         }
         guard part == .agent else { return }
         releases[master.number] = release
-        bench.expect("the new agent to know how the old one died") {
+        cluster.expect("the new agent to know how the old one died") {
           let events = (try? release.agent.client(of: master).events()) ?? []
           return events.contains { event in victims.contains { event.fields["pid"] == "\($0.pid)" } }
         }
@@ -113,11 +109,11 @@ final class MixedCluster {
     let agent = releases[host.number].agent
     try step(line.isEmpty ? "reloading \(host.name) without the new key" : "reloading \(host.name) with \(line)") {
       () throws(DrillError) in
-      let logged = bench.logLengths
-      try agent.configure(host, in: bench.lab, plan: bench.plan, adding: line)
-      bench.agents[host.number].signal(SIGHUP)
-      bench.expect("\(host.name) to \(isRefused ? "refuse" : "load") the file") {
-        let log: String = bench.logs(since: logged)[host.number]
+      let logged = cluster.logLengths
+      try agent.configure(host, in: cluster.lab, plan: cluster.plan, adding: line)
+      try cluster.daemon(on: host).signal(SIGHUP)
+      cluster.expect("\(host.name) to \(isRefused ? "refuse" : "load") the file") {
+        let log: String = cluster.logs(since: logged)[host.number]
         guard isRefused else { return LoggedEvent.all(in: log).contains(where: \.isReload) }
         // A refusal has no event. The second wording is that of release 0.1.0.
         return log.contains(agent.configurationPath(on: host) + ":")
@@ -138,31 +134,32 @@ final class MixedCluster {
   private func step(_ title: String, _ body: () throws(DrillError) -> Void) throws(DrillError) {
     upgrade.narrate(title)
     let begin = MonotonicClock.now
-    let known = bench.problems.count
+    let known = cluster.problems.count
     try body()
-    bench.expect("\(bench.alpha.name) to hold the address and all others to stand ready", every: .milliseconds(20)) {
-      bench.watch.answered(by: [bench.alpha], for: .milliseconds(50)) && bench.isSettled
+    cluster.expect("\(cluster.alpha.name) to hold the address and all others to stand ready", every: .milliseconds(20))
+    {
+      cluster.isAnswered(by: [cluster.alpha], for: .milliseconds(50)) && cluster.isSettled
     }
-    bench.expectAnswers()
+    cluster.expectAnswers()
     let end = MonotonicClock.now
     let versions = try expectVersions()
-    steps.append(Step(span: begin..<end, problems: Array(bench.problems[known...]), versions: versions))
+    steps.append(Step(span: begin..<end, problems: Array(cluster.problems[known...]), versions: versions))
   }
 
   /// Waits until each host knows the release of all, and says so in words where they differ.
   ///
   /// - Returns: The versions that the hosts know of.
   private func expectVersions() throws(DrillError) -> Set<String> {
-    let expected = zip(bench.lab.hosts, releases).map { "\($0.name) \($1.version)" }
+    let expected = zip(cluster.hosts, releases).map { "\($0.name) \($1.version)" }
     var known: [[NodeReport]] = []
-    bench.expect("each host to know \(expected.joined(separator: ", "))", every: .milliseconds(20)) {
-      known = bench.lab.hosts.map { (try? upgrade.new.agent.client(of: $0).status().nodes) ?? [] }
+    cluster.expect("each host to know \(expected.joined(separator: ", "))", every: .milliseconds(20)) {
+      known = cluster.hosts.map { (try? upgrade.new.agent.client(of: $0).status().nodes) ?? [] }
       return known.allSatisfy { $0.map { "\($0.name) \($0.version ?? "-")" } == expected }
     }
     let versions = Set(known.joined().compactMap(\.version))
-    for host in bench.lab.hosts where versions.count > 1 {
+    for host in cluster.hosts where versions.count > 1 {
       let lines = try upgrade.new.agent.status(on: host).split(separator: "\n")
-      bench.expect("`baton status` on \(host.name) to name both releases", within: .zero) {
+      cluster.expect("`baton status` on \(host.name) to name both releases", within: .zero) {
         lines.contains { line in versions.allSatisfy(line.contains) }
       }
     }
