@@ -1,9 +1,9 @@
-// What the agents cost while nothing happens: processor time by the scheduler's own count, and memory.
+// Measures the idle CPU time of the agents, as the scheduler counts it, and their memory.
 
 import Base
 import Testbed
 
-/// What one agent on one host used.
+/// The CPU and memory use of one agent.
 package struct ResourceUse: Encodable, Sendable {
   /// The agent.
   package let agent: String
@@ -25,7 +25,7 @@ package struct ResourceUse: Encodable, Sendable {
   /// Whether it used no more than it may.
   package var isWithinBudget: Bool { processorPercent <= processorBudget ?? .infinity }
 
-  /// What is measured: how many groups, and what is allowed then for all processes of an agent together.
+  /// The numbers of groups to measure, each with the CPU budget for all processes of a daemon together.
   private static let loads = [(groups: 1, processor: 1.0), (groups: 200, processor: 1.1)]
 
   /// Measures the agents of a drill, each alone in a fresh lab, for the drill's duration.
@@ -120,12 +120,12 @@ package struct ResourceUse: Encodable, Sendable {
     return table.lines.joined(separator: "\n")
   }
 
-  /// What it used, in a few words.
+  /// The use, as text for a table.
   var measured: String {
     "\(Self.hundredths(processorPercent)) % of a core, \(Self.hundredths(proportionalMiB)) MiB PSS"
   }
 
-  /// What it may use, in a few words.
+  /// The budget, as text for a table.
   var budget: String { processorBudget.map { "≤ \($0) %" } ?? "" }
 
   static func hundredths(_ value: Double) -> String {

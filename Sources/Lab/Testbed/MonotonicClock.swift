@@ -1,4 +1,4 @@
-// The drill's clock: CLOCK_MONOTONIC, one for all threads, so that what the client saw and what the switch saw compare.
+// All threads of the drill use CLOCK_MONOTONIC, so that the times of the client and of the observers can be compared.
 
 import Base
 import Glibc

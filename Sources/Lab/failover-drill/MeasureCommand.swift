@@ -305,7 +305,7 @@ struct MeasureCommand: ParsableCommand {
     measurement.fallbackService = site.fallbackService
     measurement.yardstick = try? Keepalived()
     if let etcd {
-      // A single member has nobody to take its place.
+      // An etcd cluster of one member cannot elect another leader.
       measurement.events = QuorumMeasurement.Event.allCases.filter {
         etcd > 1 || ![.leaderDies, .leaderHangs].contains($0)
       }

@@ -1,5 +1,5 @@
-// Where a drill takes place: enough privilege to make namespaces, a workspace that is cleared up whatever happens, the
-// programs beside this one, and a clock for what is said on the way. The same for every command.
+// The set-up that all commands share: enough privilege to make namespaces, a workspace that is always cleaned up, the
+// programs beside this one, and timestamps for progress messages.
 
 import ArgumentParser
 import Base
@@ -7,7 +7,7 @@ import Drill
 import Glibc
 import Testbed
 
-/// What a command needs in order to drill.
+/// The workspace and the programs of one invocation.
 struct Site: Sendable {
   let workspace: Workspace
   /// The directory of this program and those it drills.
@@ -17,7 +17,7 @@ struct Site: Sendable {
   /// The server to use where nginx is not installed.
   var fallbackService: [String] { [programs + "/failover-drill", "serve"] }
 
-  /// Says what happens, with the time since the start.
+  /// Prints a progress message, with the time since the start.
   func narrate(_ line: String, to channel: Int32 = STDOUT_FILENO) {
     let tenths = Int((MonotonicClock.now - began).milliseconds / 100)
     write("[\(tenths / 10).\(tenths % 10) s] \(line)", to: channel)
@@ -40,7 +40,7 @@ struct SiteOptions: ParsableArguments {
       let workspace = try Workspace()
       defer { workspace.close() }
       try Interruption.clearsUp(workspace)
-      // A machine on which no lab can be built is told so once, not for every scenario.
+      // Building a lab here reports an unsuitable machine once, instead of for every scenario.
       try Lab(workspace: workspace).tearDown()
       status = try body(Site(workspace: workspace, programs: programs))
     } catch {

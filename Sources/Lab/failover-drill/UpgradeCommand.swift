@@ -66,7 +66,7 @@ struct UpgradeCommand: ParsableCommand {
     }
   }
 
-  /// What is tried, each with a number of hosts.
+  /// The upgrade procedures to try, each with a number of hosts.
   private var cases: [(manner: Upgrade.Manner, size: Int)] {
     let wanted = (manners.isEmpty ? Upgrade.Manner.allCases : manners).filter { $0 != .newKey || !newKey.isEmpty }
     return wanted.map { ($0, 2) } + wanted.filter(\.isForAll).map { ($0, 3) }

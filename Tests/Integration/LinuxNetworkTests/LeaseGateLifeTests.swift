@@ -1,4 +1,4 @@
-// The lease gate over time: how it closes by itself, and that nothing but a new lease opens what has closed.
+// Tests that the lease gate closes by itself, and that only a new lease opens it again.
 
 import Base
 import Glibc
@@ -47,7 +47,7 @@ extension KernelTests {
       let after = clock.now
       var arrived: Set<Int> = []
       var sent: [(before: ContinuousClock.Instant, after: ContinuousClock.Instant)] = []
-      // Some after the end, however long this thread has to wait for its turn.
+      // Some datagrams must be sent after the lease has ended, even if this thread is delayed.
       var late = 0
       while late < 10 {
         let start = clock.now

@@ -11,7 +11,7 @@ extension KernelTests {
   @Suite struct LeaseGateQuorumTests {
     let stage: GateStage
     let both = GateStage.virtualAddresses
-    /// One needs a quorum lease, and the other one does not.
+    /// One of the addresses needs a quorum lease, and the other does not.
     let addresses = GuardedAddresses(GateStage.virtualAddresses, elected: [GateStage.v4])
 
     init() throws {

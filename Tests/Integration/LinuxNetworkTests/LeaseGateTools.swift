@@ -1,5 +1,5 @@
-// What the tests of the lease gate need beside the stage: streams of renewals and datagrams on other threads, an ear for
-// what nf_tables tells, a file for nft, and a thread without privileges.
+// Helpers for the tests of the lease gate: streams of renewals and datagrams on other threads, a listener for nf_tables
+// notifications, a file for nft, and a thread without privileges.
 
 import CLinux
 import CNetlink
@@ -95,7 +95,7 @@ final class Stream: Sendable {
   }
 }
 
-/// What nf_tables tells of changes in the namespace.
+/// Receives the notifications of nf_tables about changes in the namespace.
 final class Notices: Sendable {
   private let socket: OwnedDescriptor
   /// NFNLGRP_NFTABLES

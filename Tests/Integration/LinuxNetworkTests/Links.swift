@@ -4,7 +4,7 @@ import FoundationEssentials
 import Glibc
 import Testbed
 
-/// A failure to set the stage.
+/// An error while setting up a test.
 struct StageError: Error, CustomStringConvertible {
   let description: String
 }

@@ -58,7 +58,7 @@ extension Cluster where Plan == DaemonPlan {
     return baton
   }
 
-  /// The agent's process on a host, which is not the one that was started.
+  /// The pid of a host's agent, which is a child of the process that was started.
   func agent(of host: Host) throws -> pid_t { pid_t(try #require(status(of: host)?.lease).agent) }
 
   /// Ends the daemon of a host by a signal, its guardian included.
@@ -79,14 +79,14 @@ extension Cluster where Plan == DaemonPlan {
 
   // MARK: What the daemons say
 
-  /// What a host reports of the other one.
+  /// The peer, as a host reports it.
   func peer(of host: Host) -> NodeReport? { status(of: host)?.nodes.first { !$0.isHere } }
 
   func events(of host: Host, since sequence: UInt64 = 0) -> [EventRecord] {
     (try? journal(of: host, since: sequence)) ?? []
   }
 
-  /// The events, to show that one is not among them: a daemon that cannot be asked would prove that of any.
+  /// The events of a host. This throws if the daemon does not answer, so that an empty list proves an absence.
   func journal(of host: Host, since sequence: UInt64 = 0) throws -> [EventRecord] {
     try client(of: host).events(since: sequence, limit: ControlProtocol.maximumEventLimit)
   }
@@ -213,7 +213,7 @@ extension Cluster where Plan == DaemonPlan {
     return ClusterMark(term: group.term, master: group.master, events: try lab.hosts.map(lastEvent))
   }
 
-  /// Checks that the same node has been master all the time, in the same term, on both hosts' word.
+  /// Checks that both hosts report the same master and term as at the mark, and no transition since.
   func expectSameMaster(since mark: ClusterMark, sourceLocation: SourceLocation = #_sourceLocation) {
     for (host, event) in zip(lab.hosts, mark.events) {
       let group = self.group(on: host)
@@ -225,7 +225,7 @@ extension Cluster where Plan == DaemonPlan {
   }
 }
 
-/// A moment that a later one is compared with.
+/// The master, its term and the last events at one moment, for `expectSameMaster`.
 struct ClusterMark {
   let term: UInt64
   let master: String?

@@ -1,4 +1,4 @@
-// That the drill's clients tell the fates of connections apart.
+// Tests that the drill's clients distinguish finished, reset and hung connections.
 
 import Base
 import Testbed

@@ -1,4 +1,4 @@
-// A node's own addresses as hosts have them: late, behind NAT, or behind a packet filter that forbids heartbeats.
+// Tests nodes whose own address appears late, is behind NAT, or is behind a packet filter that forbids heartbeats.
 
 import Control
 import Drill
@@ -9,7 +9,7 @@ import Testing
 extension BatonTests {
   @Suite("A node's own addresses")
   struct DaemonAddressTests {
-    /// An address that alpha is to have, what beta has, and how long the prefix is.
+    /// The addresses of alpha and beta, and their prefix length.
     static let places = [("10.77.0.51", "10.77.0.2", "24"), ("fd00:77::51", "fd00:77::2", "64")]
 
     @Test("One that comes late is used without a restart, and until then everybody is told", arguments: places)

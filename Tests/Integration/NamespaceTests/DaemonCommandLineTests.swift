@@ -10,8 +10,8 @@ import Testing
 extension BatonTests {
   @Suite("The command line")
   struct DaemonCommandLineTests {
-    /// What scripts may rely on, written down apart from the product's own types: a key that is renamed or gone makes
-    /// the reading fail.
+    /// The JSON that scripts may rely on. It is declared apart from the product's types, so that decoding fails if a key is
+    /// renamed or removed.
     private struct PromisedGroup: Decodable {
       struct Address: Decodable {
         let address: String
@@ -34,7 +34,7 @@ extension BatonTests {
       let groups: [PromisedGroup]
     }
 
-    /// What bash proposes when somebody presses the key after these words (bash(1), Programmable Completion).
+    /// The completions that bash offers after these words (bash(1), Programmable Completion).
     private func proposals(after words: String..., runtimeDirectory: String) throws -> [Substring] {
       let script = """
         export PATH=\(BatonTests.programs):$PATH BATON_RUNTIME_DIRECTORY=\(runtimeDirectory)
@@ -154,7 +154,7 @@ extension BatonTests {
         }
         #expect(pair.group(on: alpha)?.term == mark.term + 1)
 
-        // And gives it back, with nobody named.
+        // A handover without `--to` moves the group back.
         #expect(try pair.baton(beta, "handover", "web").status == 0)
         try pair.waitUntilSettled(master: alpha)
         #expect(pair.group(on: alpha)?.term == mark.term + 2)
@@ -170,7 +170,7 @@ extension BatonTests {
           #expect(result.status == 3, "\(arguments): \(result)")
           #expect(result.output.contains("batond is not running"))
         }
-        // Nor when one was killed and its socket is still there.
+        // The same holds for a daemon that was killed and has left its socket behind.
         try pair.start(on: pair.alpha)
         try pair.wait(for: "the daemon to answer") { pair.status(of: pair.alpha) != nil }
         try pair.end(pair.alpha, by: SIGKILL)

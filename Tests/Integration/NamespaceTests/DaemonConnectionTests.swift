@@ -1,4 +1,4 @@
-// What becomes of open connections when real daemons move an address.
+// Tests the fate of open connections when real daemons move a VIP.
 
 import Control
 import Drill

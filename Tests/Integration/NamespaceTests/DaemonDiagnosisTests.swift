@@ -1,4 +1,4 @@
-// What a real pair says of itself after something went wrong, for the morning after.
+// Tests the reports of a real pair after a failure.
 
 import Control
 import Drill

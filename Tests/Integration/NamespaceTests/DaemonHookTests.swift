@@ -1,4 +1,4 @@
-// Hooks of real daemons: scripts that write down what they hear.
+// Tests the hooks of real daemons, with scripts that log their calls.
 
 import Base
 import Drill
@@ -107,7 +107,7 @@ extension BatonTests {
         #expect(hooks.map(\.name) == ["master", "backup", "fault"])
         #expect(hooks.map { $0.last?.succeeded } == [true, true, nil])
         #expect(pair.events(of: alpha).has("hook", ["group": "web", "hook": "backup", "result": "passed"]))
-        // A stopping agent leaves, and its last word is told before it is gone.
+        // A stopping agent runs its last hook before it exits.
         try pair.end(beta, by: SIGTERM)
         #expect(heard(beta).last?.hasPrefix("fault web beta master fault") == true)
       }

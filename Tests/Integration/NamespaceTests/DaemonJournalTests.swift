@@ -1,4 +1,4 @@
-// What is left of an agent that was killed: a journal that says so, and metrics that claim nothing.
+// Tests that the journal records the death of a killed agent, and that the metrics report no stale values.
 
 import Control
 import Drill

@@ -1,5 +1,5 @@
-// A master that dies, hangs or is tampered with, seen from outside: which host answers then, what the survivors say
-// about it, and what is left on the host.
+// Tests a master that dies, hangs or is tampered with: which host then answers, what the survivors report, and what remains
+// on the host.
 
 import Drill
 import Election

@@ -1,4 +1,4 @@
-// Hosts that come up where they can hear no peer yet: what they take for silence must not cost the other one the group.
+// Tests that a host which starts without hearing its peer does not take the group from a working master.
 
 import Drill
 import Glibc

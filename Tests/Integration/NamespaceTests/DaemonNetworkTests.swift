@@ -30,7 +30,7 @@ extension BatonTests {
         #expect(pair.peer(of: alpha)?.paths.map(\.remote) == ["fd00:77::2"])
         try expectAddress(on: alpha, notOn: beta, pair)
 
-        // The client believes that it is on alpha, and will not ask: the advertisement has to tell it.
+        // The client's neighbour entry names alpha and is not probed, so only the advertisement can correct it.
         let neighbor = [Self.virtual, "lladdr", "02:ba:00:00:00:01", "dev", "eth0", "nud", "stale"]
         try Tool.run(["ip", "-n", client, "-6", "neigh", "replace"] + neighbor)
         let (status, output) = try pair.baton(alpha, "handover", "web", "--to", "beta")
@@ -57,7 +57,7 @@ extension BatonTests {
             return known?.contains("lladdr \(address)") ?? false
           }
         }
-        // It does not ask for an entry that it believes in.
+        // The client sends no ARP request while its entry is valid.
         func believe(_ address: String) throws {
           try pair.ip(
             client,

@@ -1,4 +1,4 @@
-// What a real daemon shows of its peer.
+// Tests the status that a real daemon reports of its peer.
 
 import Control
 import Drill

@@ -28,7 +28,7 @@ extension BatonTests {
       }
     }
 
-    /// What the other node finds of the service on a host.
+    /// The result of the other node's probe of the service on a host.
     private func words(on host: Host, _ pair: Cluster<DaemonPlan>) -> [String]? {
       pair.group(on: host)?.probes.first?.peers?.found.map(\.outcome)
     }

@@ -1,9 +1,9 @@
-// A configuration file as a test sees it: one value, of which a test changes what it is about, and its text.
+// A configuration as a value that a test can change and then write as YAML.
 
 import Drill
 import Testbed
 
-/// What the daemons of a pair are configured with.
+/// The configuration of the daemons in a test on a flat network.
 struct DaemonPlan: BatonSetup {
   typealias Net = Lab
 
@@ -21,13 +21,13 @@ struct DaemonPlan: BatonSetup {
   var pingsVIP = false
   /// The addresses of each host; nil for those that the lab gave it.
   var nodeAddresses: [[String]]?
-  /// What the first host is bound to in place of its address, where it is.
+  /// The address that the first host binds to instead of its own, if any.
   var bind: String?
   /// With their prefix lengths, and with ` on ` and an interface where that is another one.
   var virtualAddresses = [Lab.virtualAddress + "/24"]
   /// The interface of the virtual addresses.
   var interface = "eth0"
-  /// What the last host calls that interface, where it has another name there.
+  /// The name of that interface on the other hosts, if it differs.
   var otherName: String?
   /// In the order of the hosts.
   var priorities = [200, 100]

@@ -1,4 +1,4 @@
-// The flight recorder of a real pair: what is kept leads to the same decisions again.
+// Tests that replaying the flight recorder of a real pair leads to the same decisions.
 
 import Drill
 import Glibc
@@ -29,7 +29,7 @@ extension BatonTests {
           #expect(isSame == true && handovers == (host == alpha ? 1 : 0), "\(host.name)")
         }
 
-        // Its guardian starts another one, which finds what led there.
+        // The guardian starts another agent, which finds the recording of the one that died.
         kill(try pair.agent(of: beta), SIGKILL)
         try pair.wait(for: "the next agent to keep the record") {
           pair.events(of: beta).contains { $0.kind == "recording" && $0.fields["cause"] == "the agent died" }

@@ -27,7 +27,7 @@ extension BatonTests {
         try reload(pair, plan)
         try pair.wait(for: "the second address on the master") { pair.has(Self.second, pair.alpha) }
         try pair.wait(for: "the probe to pass on both hosts") {
-          // A probe that is new is believed until it has spoken: only its latency shows that it has.
+          // A new probe counts as passing before its first result, so only its latency shows that it has run.
           pair.hosts.allSatisfy { pair.group(on: $0)?.probes.first?.latencyMicroseconds != nil }
         }
         for (host, priority) in zip(pair.hosts, plan.priorities) {
@@ -84,7 +84,7 @@ extension BatonTests {
         let mark = try pair.mark()
         var plan = DaemonPlan()
         plan.interval = "soon"
-        // Right in itself, and yet no part of a wrong file may come into force.
+        // This change is valid, but no part of an invalid file may come into force.
         plan.virtualAddresses = [Self.second + "/24"]
         let text = plan.text(for: pair.alpha, in: pair.lab)
         let before = text[..<(try #require(text.firstRange(of: plan.interval))).lowerBound]
@@ -96,7 +96,7 @@ extension BatonTests {
         #expect(pair.has(Self.first, pair.alpha) && !pair.has(Self.second, pair.alpha))
         pair.expectSameMaster(since: mark)
 
-        // It is not offended.
+        // The daemon still reloads after a refusal.
         plan.interval = DaemonPlan.interval
         try reload(pair, plan)
         try pair.wait(for: "the right file's address") { pair.has(Self.second, pair.alpha) }
@@ -169,7 +169,7 @@ extension BatonTests {
         }
         pair.expectSameMaster(since: mark)
 
-        // The counter-proof: a key that the other has not, and it is noticed. So the keys above were in use.
+        // As a control, a key that the peer lacks is rejected, which shows that the keys above were in use.
         try pair.write(keys: [DaemonKey(id: 3)], on: pair.beta)
         try pair.reload(pair.beta)
         try pair.wait(for: "alpha and beta to refuse each other") {

@@ -25,7 +25,7 @@ extension BatonTests {
       return plan
     }
 
-    /// What a host has with Baton's tag.
+    /// The routes and rules on a host that carry Baton's protocol number.
     private func routing(_ pair: Cluster<DaemonPlan>, _ host: Host) throws -> [String] {
       let tables = try [
         pair.ip(host.namespace, "-4", "route", "show", "table", "all"),

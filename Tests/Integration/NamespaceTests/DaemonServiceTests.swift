@@ -1,4 +1,4 @@
-// What a service manager and the scheduler see of the daemon: sd_notify(3), and real-time threads.
+// Tests the daemon's sd_notify(3) messages and its real-time threads.
 
 import Control
 import Drill
@@ -20,7 +20,7 @@ extension BatonTests {
         try pair.start(on: alpha, environment: variables)
 
         try pair.wait(for: "READY=1") { manager.heard.contains("READY=1") }
-        // Readiness means that it can be asked.
+        // Once the daemon reports readiness, its control socket must answer.
         #expect(pair.status(of: alpha) != nil)
         try pair.wait(for: "the status of a master") { manager.heard.contains("STATUS=web master") }
         let beats = manager.heard.count { $0 == "WATCHDOG=1" }
@@ -178,7 +178,7 @@ extension BatonTests {
   }
 }
 
-/// The end of a service manager: a datagram socket that remembers what it was told.
+/// A stand-in for the service manager: a datagram socket that records the notifications.
 private final class ManagerSocket {
   let path: String
   private let descriptor: Int32

@@ -55,7 +55,7 @@ extension BatonTests {
         #expect(isReached(pair))
         let entry = { try pair.ip(pair.lab.clientNamespace, "neigh", "show", Lab.virtualAddress) }
         #expect(try entry().contains("lladdr \(Self.mac)"))
-        // From now on it believes nobody.
+        // From now on the client ignores announcements.
         try pair.ip(
           pair.lab.clientNamespace,
           "neigh",

@@ -1,4 +1,4 @@
-// What baton-web says of a real pair, when the master's agent is killed.
+// Tests the answers of baton-web when the master's agent is killed.
 
 import Drill
 import Glibc

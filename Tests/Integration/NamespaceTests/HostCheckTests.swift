@@ -1,4 +1,4 @@
-// What `baton check` says on a host that is not as its file needs it.
+// Tests `baton check` on hosts that do not match their configuration.
 
 import Drill
 import Glibc
@@ -8,7 +8,7 @@ import Testing
 extension BatonTests {
   @Suite("baton check on the host itself")
   struct HostCheckTests {
-    /// A host's own mistake, and what has to be said about it.
+    /// A misconfiguration of the host, and the expected message.
     struct Mistake: Sendable, CustomTestStringConvertible {
       /// Run on alpha, in its network.
       let command: String

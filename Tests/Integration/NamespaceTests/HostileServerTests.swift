@@ -1,5 +1,5 @@
-// Servers that mean harm, and a daemon that asks them: each is found out in words, no more than a little memory goes
-// into it, and the probes of good servers go on.
+// Tests that the daemon reports each hostile server with its cause, spends little memory on them, and keeps probing the
+// good servers.
 
 import Base
 import Control
@@ -39,7 +39,7 @@ extension BatonTests {
           return reports.count == HostileServer.attacks.count + 1 && reports.allSatisfy { $0.lastOutcome != nil }
             && isGoodServerHealthy(reports)
         }
-        // Some more, so that what every attempt needs is in use.
+        // A few more attempts let the agent allocate the memory that every attempt needs.
         MonotonicClock.sleep(for: Self.patience)
         let agent = try pair.agent(of: alpha)
         let before = ProcessTable.memory(of: agent).resident

@@ -1,5 +1,5 @@
-// What `baton import` promises: the same host serves after each failure, under keepalived with its files and under Baton with what has
-// become of them.
+// Tests that the same host serves after each failure, under keepalived with its files and under Baton with the imported
+// ones.
 
 import Base
 import Drill
@@ -14,7 +14,7 @@ private let canRunKeepalived =
 extension BatonTests {
   @Suite("From keepalived", .enabled(if: canRunKeepalived, "needs keepalived, and its check scripts"))
   struct ImportTests {
-    /// What the files of a pair say.
+    /// One variant of a pair's keepalived configuration.
     struct Setup: Sendable, CustomTestStringConvertible {
       let testDescription: String
       var states = ["MASTER", "BACKUP"]
@@ -24,7 +24,7 @@ extension BatonTests {
       var extra = ["", ""]
     }
 
-    /// What happens to the host that serves, each time until things have settled.
+    /// The failures of the serving host. The pair settles after each.
     private enum Step: CaseIterable {
       case start, serviceEnds, serviceReturns, agentStops, agentStarts, powerOff, powerReturns
     }
@@ -36,7 +36,7 @@ extension BatonTests {
       let kill: (Host) throws -> Void
     }
 
-    /// Several times what either product takes for anything.
+    /// This is several times as long as either product needs for any step.
     private static let patience = Duration.milliseconds(3500)
 
     @Test(

@@ -1,4 +1,4 @@
-// A master that serves keeps its place, and a host that stalls earns patience.
+// Tests that a serving master stays master, and that a stall lengthens a host's heartbeat timeout.
 
 import Base
 import Control
@@ -14,7 +14,7 @@ struct KeptPlaceTests {
     try pair.inject(.freeze(host), for: .milliseconds(1100))
   }
 
-  /// A stall in the first second is put down to the start.
+  /// Waits until the agents are old enough, since they ignore a stall in their first second.
   private func outgrowStart(_ pair: Cluster<DaemonPlan>) throws {
     try pair.wait(for: "both agents to settle in") {
       pair.hosts.allSatisfy { pair.status(of: $0)?.uptimeMilliseconds ?? 0 > 2_000 }

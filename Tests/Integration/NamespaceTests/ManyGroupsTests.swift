@@ -1,4 +1,4 @@
-// What only shows with many groups: buffers that fill, and work that grows with the square of their number.
+// Tests faults that appear only with many groups: buffers that fill, and work that grows quadratically.
 
 import Base
 import Control
@@ -81,7 +81,7 @@ extension BatonTests {
     /// - Parameters:
     ///   - absent: How many more nodes the file names, whose addresses nobody has.
     ///   - descriptors: The soft limit of open files; by default systemd's.
-    ///   - keys: What else a group has, by its number.
+    ///   - keys: Further YAML keys of a group, by its number.
     private func inLab(
       groups: Int,
       absent: Int = 0,

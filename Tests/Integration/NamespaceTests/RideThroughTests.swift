@@ -1,4 +1,4 @@
-// What becomes of open connections when the master of a real pair has a hiccup, and when it turns out to be more than that.
+// Tests open connections when the master of a real pair is interrupted briefly, and when it does not return.
 
 import Base
 import Drill

@@ -1,4 +1,4 @@
-// What the daemons watch of their hosts moves the addresses.
+// Tests that the VIPs move when something that the daemons watch on their hosts fails.
 
 import Drill
 import Glibc

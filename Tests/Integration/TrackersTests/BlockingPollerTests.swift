@@ -1,4 +1,4 @@
-// A look that hangs, as on a file system whose server is gone.
+// Tests a check that blocks, as on a file system whose server is gone.
 
 import Glibc
 import NIOCore
@@ -11,7 +11,7 @@ import Testing
 
 extension TrackerTests {
   @Suite struct LookerTests {
-    /// What the looks and their takers share.
+    /// The state that the checks share with the test.
     final class Ledger: Sendable {
       let mayReturn = Atomic(false)
       let looks = Atomic(0)

@@ -30,7 +30,7 @@ extension TrackerTests {
       let sightings = try stage.watch(byName())
       #expect(try sightings.next().outcome.isSuccess)
       process.kill()
-      // Nobody asks: it is told.
+      // The client reports the exit without being polled.
       let result = try sightings.next()
       #expect(result == ProbeResult(outcome: .unmet("no process \(name) (0 of 1)"), isDecisive: true))
       try sightings.stop()

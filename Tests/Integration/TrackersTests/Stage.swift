@@ -53,7 +53,7 @@ final class Stage: Sendable {
   func end() throws { try group.syncShutdownGracefully() }
 }
 
-/// What a client has reported.
+/// The results that a client has reported.
 final class Sightings: @unchecked Sendable {
   // Unchecked for the client alone, which is set and used on the loop only.
   fileprivate(set) var client: NIOLoopBound<any ProbeClient>?
@@ -96,7 +96,7 @@ final class Sightings: @unchecked Sendable {
 }
 
 extension ProbeOutcome {
-  /// The words of what is not as it should be; the outcome itself in words for anything else.
+  /// The text of a failure, or the description of any other outcome.
   var words: String { "\(self)" }
 }
 

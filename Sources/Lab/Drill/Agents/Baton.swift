@@ -1,11 +1,11 @@
-// The product under drill: batond on each host, asked over its control socket.
+// Configures and starts batond on a host, and queries it over its control socket.
 
 import Base
 import Control
 import Glibc
 import Testbed
 
-/// The daemon of this package, release build.
+/// One build of Baton.
 package struct Baton: FailoverAgent {
   private let program: String
   /// The command line, `baton`.
@@ -21,7 +21,7 @@ package struct Baton: FailoverAgent {
   package var isPatient: Bool = false
 
   package let name = "baton"
-  /// Sent with 0 to 25 % jitter shorter.
+  /// Jitter shortens each interval by 0 to 25 %.
   package let meanIntervalShare = 0.875
   package let guardian: String? = "baton-guardian"
 
@@ -78,7 +78,7 @@ package struct Baton: FailoverAgent {
 
   /// Writes the configuration of a host, and the key if there is none yet.
   ///
-  /// - Parameter line: What it has besides.
+  /// - Parameter line: A line to append to the configuration.
   package func configure(_ host: Host, in lab: Lab, plan: ClusterPlan, adding line: String = "") throws(DrillError) {
     let key = lab.directory + "/key"
     if access(key, F_OK) != 0 { try Files.write(Self.freshKey(), to: key, mode: 0o600) }
@@ -131,7 +131,7 @@ package struct Baton: FailoverAgent {
     return String(words[1])
   }
 
-  /// Every release does but the first.
+  /// Every release after 0.1.0 resets connections.
   package var resetsConnections: Bool { (try? version()) != "0.1.0" }
 
   /// Replaces a host's daemon as a package upgrade does: running processes keep the old file.
@@ -153,7 +153,7 @@ package struct Baton: FailoverAgent {
 
   // MARK: - Probes
 
-  /// How soon a probe's failure is a verdict, as `baton check` prints it.
+  /// The longest time until a probe reports a failure, as `baton check` prints it.
   package struct PrintedBound: Hashable, Sendable {
     /// On errors.
     package let error: Duration
@@ -161,7 +161,7 @@ package struct Baton: FailoverAgent {
     package let hang: Duration
   }
 
-  /// What `baton check` says of the probes in a host's file, by their names.
+  /// The bounds that `baton check` prints for the probes in a host's file, by probe name.
   package func printedBounds(on host: Host) throws(DrillError) -> [String: PrintedBound] {
     Self.bounds(in: try Tool.run([tool, "check", configurationPath(on: host)]))
   }
@@ -221,7 +221,7 @@ package struct Baton: FailoverAgent {
       let asked = questions.map { "      \($0.name): { \($0.text) }" }
       let probes = (plan.probes ? ["      http: \(probe)"] : []) + asked + many
       var addresses = plan.virtualAddresses(number).map { address in
-        // Of those in a subnet of their own none is to take the others along when it goes.
+        // The further addresses are /32, because removing a subnet's primary address would remove the others too.
         let length = address == Lab.virtualAddress ? Lab.prefixLength : 32
         return "{ address: \(address)/\(length), interface: eth0 }"
       }

@@ -1,12 +1,12 @@
-// What the drill needs to know of a failover agent in order to drill it: how it is configured and started, when it has
-// settled, and how to ask for a handover. Everything else is seen from outside, the same for every agent.
+// The drill's interface to a failover product: how to configure and start it, when it has settled, and how to ask for a
+// handover. The drill observes everything else from outside, in the same way for every product.
 
 import Election
 import Glibc
 import Settings
 import Testbed
 
-/// What the agents of a scenario are to be configured with; equal for every agent that is compared.
+/// The configuration of a cluster, in terms that all compared products share. A product ignores options that it lacks.
 package struct ClusterPlan: Hashable, Sendable {
   /// The time between two heartbeats (advertisements).
   package var interval: Duration
@@ -18,9 +18,9 @@ package struct ClusterPlan: Hashable, Sendable {
   package var probes = true
   /// Further servers on each host, and the probes that ask them, spread over the groups; for a product that can.
   package var servers: [Server] = []
-  /// What is asked of them; the same on each host.
+  /// The probes of those servers, which are the same on each host.
   package var questions: [ProbePlan] = []
-  /// Many probes of the service besides, for what they cost; for a product that can.
+  /// A large number of further probes of the web server, to measure their cost.
   package var manyProbes: ManyProbes?
   /// Whether the better host takes the address back when it returns.
   package var preempt = true
@@ -44,7 +44,7 @@ package struct ClusterPlan: Hashable, Sendable {
   package var drain: Duration?
   /// How long a takeover is provisional, for a product that can; its default unless given.
   package var rideThrough: Duration?
-  /// How long silence lasts before anything moves, for a product that can; its default unless given.
+  /// The heartbeat timeout; nil for the default.
   package var timeout: Duration?
   /// Whether the first group also has an IPv6 address, `Lab.virtualAddress6`.
   package var hasIPv6: Bool = false
@@ -64,11 +64,11 @@ package struct ClusterPlan: Hashable, Sendable {
     func count(inGroup number: Int) -> Int { min(max(count - number * Self.perGroup, 0), Self.perGroup) }
   }
 
-  /// A probe of one of the servers, or in words of its own.
+  /// One probe of the configuration.
   package enum ProbePlan: Hashable, Sendable {
-    /// One of this kind, with a number where there are several, and its rhythm in the configuration's words.
+    /// A standard probe. `number` distinguishes several of one kind, and `rhythm` holds its timing keys as YAML.
     case kind(ProbeKind, number: Int? = nil, rhythm: String)
-    /// As it stands.
+    /// A probe whose configuration is given literally.
     case question(Question)
 
     /// The probe on a host.
@@ -118,7 +118,7 @@ package struct ClusterPlan: Hashable, Sendable {
 
 /// A product that keeps a virtual address alive on the hosts of a lab.
 package protocol FailoverAgent: Sendable {
-  /// Its name, as in the table.
+  /// The product's name in reports.
   var name: String { get }
 
   /// The mean time between two of its heartbeats, as a share of the interval that it is configured with.
@@ -140,7 +140,7 @@ package protocol FailoverAgent: Sendable {
   func start(on host: Host, in lab: Lab, plan: ClusterPlan) throws(DrillError) -> ChildProcess
 
   /// Whether it has settled: the master holds its groups and every backup knows that and stands ready. It may look
-  /// at what the agent says of itself; that the virtual address is answered for is checked by the bystander.
+  /// at the agent's own status; the ARP observer checks that the VIP answers.
   func hasSettled(master: Host, backups: [Host], plan: ClusterPlan) -> Bool
 
   /// How many changes of state the agent on a host counts or has logged so far.

@@ -1,5 +1,5 @@
-// A thousand failures, each at a moment of its own: what goes wrong once in a hundred times is found by doing it a
-// thousand times. Daemons mostly wait, so several labs go through runs at the same time.
+// Injects a thousand failures at random moments, to find bugs that occur once in a hundred runs. Daemons mostly wait, so
+// several labs run at the same time.
 
 import Base
 import Election
@@ -20,9 +20,9 @@ package struct Campaign: Sendable {
   package var takeover: Duration = .milliseconds(20)
   /// How many labs at the same time.
   package var labs = 8
-  /// When no further run begins, though not all were done.
+  /// No further run begins after this time.
   package var limit: Duration = .seconds(1_800)
-  /// Whether the better host takes the address back; else each has its turns.
+  /// Whether the host with the higher priority takes the VIP back. Otherwise the hosts alternate as master.
   package var preempt = false
   /// Whether the agents run with real-time priority.
   package var realtime = false
@@ -35,12 +35,12 @@ package struct Campaign: Sendable {
   }
 
   package struct Result: Sendable {
-    /// What each run showed, in the order of their seeds.
+    /// The outcomes, in the order of their seeds.
     package fileprivate(set) var outcomes: [Outcome] = []
     /// Why a run did not take place.
     package fileprivate(set) var errors: [String] = []
 
-    /// The runs in which something was that should not have been.
+    /// The runs that failed.
     package var failed: [Outcome] { outcomes.filter { !$0.failures.isEmpty } }
   }
 
@@ -72,7 +72,7 @@ package struct Campaign: Sendable {
     }
     var result = Result()
     for worker in workers {
-      // A lab that cannot be built will not be built the next time either: the others go on without it.
+      // A lab that could not be built is not retried, and the other labs take its runs.
       do throws(DrillError) { try worker.join() } catch { result.errors.append(error.description) }
     }
     if let failure { result.errors.append(failure.description) }
@@ -80,7 +80,7 @@ package struct Campaign: Sendable {
     return result
   }
 
-  /// What the labs share.
+  /// The counter of runs and their outcomes, shared between the labs' threads.
   private final class Progress: Sendable {
     private let state = Mutex((begun: 0, outcomes: [Outcome]()))
 
@@ -95,7 +95,7 @@ package struct Campaign: Sendable {
       }
     }
 
-    /// Adds what a run showed, and says it in a line.
+    /// Records an outcome, and returns a progress line for it.
     func add(_ outcome: Outcome, of runs: Int) -> String {
       let ended = state.withLock { state in
         state.outcomes.append(outcome)

@@ -1,5 +1,5 @@
-// One lab of a campaign: a pair that is broken again and again and must come back each time. The agents live on from run
-// to run, as they do in a data centre; only a pair that does not come back is replaced.
+// Breaks one cluster again and again, and expects it to recover each time. The daemons live on from run to run, as they do
+// in a data centre; only a cluster that does not recover is replaced.
 
 import Base
 import Election
@@ -7,7 +7,7 @@ import Glibc
 import Settings
 import Testbed
 
-/// What a run of a campaign showed, from the bystander's questions alone.
+/// The result of one run of a campaign, as the ARP observer saw it.
 package struct Outcome: Sendable {
   package let trial: Trial
   /// The longest time in which no host answered.
@@ -18,7 +18,7 @@ package struct Outcome: Sendable {
   package var undecided = 0
   /// Empty if the run passed.
   package var failures: [String] = []
-  /// What the agents logged, where something should not have been.
+  /// The daemons' logs of a run that failed.
   package var logs: [String] = []
 }
 
@@ -70,7 +70,7 @@ struct TrialSeries {
     } catch {
       outcome.failures.append(error.description)
     }
-    // Until then the kernel may answer for a dead agent whose peer has not noticed.
+    // Until the detection time is over, the kernel may still answer for a dead agent.
     MonotonicClock.sleep(for: Timing(interval: campaign.interval).detectionTime() + campaign.takeover)
     let isWhole = bringBack(cluster)
     if !isWhole { outcome.failures.append("the pair did not come to rest: \(complaint(cluster))") }
@@ -81,7 +81,7 @@ struct TrialSeries {
     outcome.twoHosts = answers.twoHosts
     outcome.undecided = answers.undecided
     if outcome.twoHosts > .zero { outcome.failures.append("two hosts answered for \(outcome.twoHosts.readable)") }
-    // Of the silence a question's period may have been none: only what is certain is a failure.
+    // The observer may overstate a silence by one of its periods, so that much is subtracted.
     if let longest = trial.longestOutage(interval: campaign.interval, takeover: campaign.takeover),
       outcome.silence - answers.period > longest
     {
@@ -131,7 +131,7 @@ struct TrialSeries {
 
   // MARK: - Before and after
 
-  /// A pair at rest: the one of the run before, or a new one where that did not come to rest.
+  /// Returns the cluster of the previous run, or a new one if that did not recover.
   private mutating func settledCluster() throws(DrillError) -> Cluster<ClusterPlan> {
     if let cluster { return cluster }
     var plan = ClusterPlan(interval: campaign.interval)
@@ -154,7 +154,7 @@ struct TrialSeries {
     return cluster
   }
 
-  /// Starts again what nobody else does, and waits for the pair to come to rest.
+  /// Restarts the daemons that have ended, and waits for the cluster to settle.
   private mutating func bringBack(_ cluster: Cluster<ClusterPlan>) -> Bool {
     let (all, hosts) = (cluster.hosts, cluster.hosts.prefix(2))
     return MonotonicClock.wait(atMost: campaign.interval * 10 + .seconds(20), every: .milliseconds(20)) {
@@ -173,7 +173,7 @@ struct TrialSeries {
     !hasGuardian || cluster.orderedDaemons.allSatisfy { !$0.processes(.guardian).isEmpty }
   }
 
-  /// What keeps a pair from being at rest.
+  /// Says why the cluster has not settled.
   private func complaint(_ cluster: Cluster<ClusterPlan>) -> String {
     let span = Duration.milliseconds(100)
     if cluster.isAnswered(by: cluster.hosts, for: span) { return "both hosts answer" }

@@ -9,9 +9,9 @@ import Synchronization
 import System
 import Testbed
 
-/// A client that asks for an answer all the time and writes down what it got.
+/// A client that opens a new connection for each request, and logs the result of each.
 package final class Prober: Sendable {
-  /// What the client asks, and how often.
+  /// The target and the timing of the requests.
   package struct Plan: Sendable {
     /// The address to connect to.
     package var address = Lab.virtualAddress
@@ -36,7 +36,7 @@ package final class Prober: Sendable {
   ///
   /// - Parameter namespace: The network namespace to ask from.
   package init(in namespace: String, plan: Plan = Plan()) throws(DrillError) {
-    // Growing would copy, and the client would be late for it.
+    // Growing the array during a run would delay the client.
     attempts.withLock { $0.reserveCapacity(100_000) }
     let worker = try Worker(in: namespace, realtimePriority: Precedence.client) { [self] () throws(DrillError) in
       var loop = ProbeLoop(plan: plan)

@@ -1,4 +1,4 @@
-// What it costs to keep the backup's list of connections up to date, while nothing moves.
+// Measures the CPU time that replicating the list of connections to the backup takes while nothing moves.
 
 import Base
 import Testbed
@@ -50,7 +50,7 @@ struct ConnectionCost {
     ]
   }
 
-  /// For each cluster, what master and backup use in the same window, in percent of a core.
+  /// The CPU use of master and backup in each cluster during one common window, in percent of a core.
   private func percentages(of clusters: [Cluster<ClusterPlan>]) -> [[Double]] {
     let families: [[[ProcessIdentity]]] = clusters.map { $0.orderedDaemons.map(\.family) }
     let began: Instant = MonotonicClock.now

@@ -19,7 +19,7 @@ package struct ConnectionMeasurement: Sendable {
   /// The server to use where nginx is not installed; see `Service`.
   package var fallbackService: [String]?
 
-  /// So many clients are promised their reset within `bound`.
+  /// Baton promises to reset this many clients within `bound`.
   private static let promised: Int = 1_000
   private static let bound: Duration = .milliseconds(250)
 
@@ -71,7 +71,7 @@ package struct ConnectionMeasurement: Sendable {
     return findings + (try cost.run(workspace: workspace, narrate: narrate))
   }
 
-  /// Half as much again as linear growth, since a single run of each size is compared.
+  /// Allows 1.5 times linear growth, since only a single run of each size is compared.
   static func linearBound(for size: Int, after smaller: ConnectionTally) -> Duration {
     max(smaller.slowestReset ?? .zero, bound).scaled(by: 1.5 * Double(size) / Double(smaller.count))
   }
@@ -97,7 +97,7 @@ package struct ConnectionMeasurement: Sendable {
     let resets: Bool = agent.resetsConnections
     let isPlanned: Bool = [.handover, .stop].contains(move)
     try cluster.startClient()
-    // No age is promised for larger numbers, so it is measured. A small planned move has to rely on the final list.
+    // Baton promises no replication time for more connections, so it is measured. A small planned move relies on the final list.
     let replication: Duration? = count > Self.promised ? awaitList(of: count, on: cluster.beta) - opened : nil
     if resets, !isPlanned { MonotonicClock.sleep(until: opened + ConnectionTally.replicatedAge) }
 
@@ -111,7 +111,7 @@ package struct ConnectionMeasurement: Sendable {
     cluster.expectAnswers()
     let timeout: Duration = resets ? .seconds(3) + .microseconds(200) * count : .seconds(1)
     _ = MonotonicClock.wait(atMost: timeout, every: .milliseconds(50)) { crowd.haveAllEnded }
-    // A lease that the resets have cost ends after them.
+    // If sending the resets made a host lose its lease, that shows only a little later.
     MonotonicClock.sleep(for: interval * 2)
     let client: ClientLog = try cluster.finish().client
     guard let takeover = client.firstAnswer(of: cluster.beta.number, after: begin) else {

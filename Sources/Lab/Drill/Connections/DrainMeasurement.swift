@@ -1,4 +1,4 @@
-// What programs notice of many planned moves, with a drain and without.
+// Measures how many planned moves affect clients, with a drain and without.
 
 import Base
 import Election

@@ -1,4 +1,4 @@
-// What old and new connections notice of a hiccup of the master, with Baton's defaults and with keepalived's.
+// Measures how a short interruption of the master affects old and new connections, under Baton's and keepalived's defaults.
 
 import Base
 import Settings
@@ -6,7 +6,7 @@ import Testbed
 
 /// Measures the rows of `failover-drill measure hiccups`, each in a fresh lab.
 package struct HiccupMeasurement: Sendable {
-  /// What happens to the master.
+  /// The fault that hits the master.
   package enum Row: String, CaseIterable, Sendable {
     case stall, pause, blip
     /// A pause that is shorter than `heartbeat.timeout`.
@@ -29,7 +29,7 @@ package struct HiccupMeasurement: Sendable {
   private static let timeout: Duration = .seconds(3)
   private static let pauseWithinTimeout: Duration = .milliseconds(2_400)
 
-  /// What one hiccup did to the clients of one VIP.
+  /// The effect of one hiccup on the clients of one VIP.
   private struct Outcome {
     let family: String
     let ends: [Load.End]
@@ -137,7 +137,7 @@ package struct HiccupMeasurement: Sendable {
       var measurement = Measurement(client: log, answers: watched, partition: nil, machine: machine)
       (measurement.problems, measurement.stateChanges) = (cluster.problems, newChanges)
       measurement.arrival = log.firstAnswer(of: cluster.beta.number, after: begin).map { $0 - begin }
-      // The bystander would count the return of a paused master too.
+      // The ARP observer would count the return of a paused master as another takeover.
       measurement.takeovers = measurement.arrival == nil ? 0 : 1
       return Outcome(
         family: address == Lab.virtualAddress ? "IPv4" : "IPv6",

@@ -34,7 +34,7 @@ package struct HiccupSoak: Sendable {
       workspace: workspace
     )
     defer { cluster.tearDown() }
-    // The bystander would keep every one of its questions.
+    // The ARP observer is stopped, because its log would grow for hours.
     _ = try cluster.finish()
     let changes: Int = agent.stateChanges(on: cluster.beta)
     narrate("hiccups: \(connections.count) connections stay open for \(duration.readable)")
@@ -68,8 +68,8 @@ package struct HiccupSoak: Sendable {
 
   private func timeoutEvents(on host: Host) -> [LoggedEvent] { agent.loggedEvents(on: host).matching("timeout") }
 
-  /// The price of patience: how often and how much later a death of alpha would have been noticed. Empty for a release
-  /// that reports no timeout.
+  /// Reports how often and how far alpha's timeout was lengthened, which would have delayed a failover. The result is empty
+  /// for a release that reports no timeout.
   private func adaptation(_ samples: [TimeoutReport], changes: [LoggedEvent]) -> [Finding] {
     guard let shortest: Int64 = samples.first?.shortestMilliseconds else { return [] }
     let percent: Int = samples.count(where: { $0.milliseconds > shortest }) * 100 / samples.count

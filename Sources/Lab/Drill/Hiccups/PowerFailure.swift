@@ -1,4 +1,4 @@
-// The price of ride-through when the master does not come back: none for new clients, and a later reset for the old ones.
+// Measures the cost of ride-through when the master does not return: old connections are reset later, and new ones lose nothing.
 
 import Base
 import Settings
@@ -13,7 +13,7 @@ struct PowerFailure {
 
   /// How long after the ride-through the last client may be told.
   private static let bound: Duration = .milliseconds(250)
-  /// By how much the medians of two equal builds differ.
+  /// The medians of two identical builds may differ by this much.
   private static let noise: Duration = .milliseconds(10)
 
   private struct Outcome {

@@ -1,4 +1,4 @@
-// What floods of worthless datagrams do to a pair: nothing but cost processor time.
+// Checks that floods of invalid datagrams cost a pair CPU time, but no takeover and no lease.
 
 import Base
 import Control

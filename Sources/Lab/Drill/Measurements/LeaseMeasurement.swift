@@ -17,7 +17,7 @@ package struct LeaseMeasurement: Sendable {
   package var rounds = 60
   /// How long each of these measurements lasts, in whole seconds.
   package var round: Duration = .seconds(1)
-  /// How many rounds a pair of labs lives: another one has its processes elsewhere in memory, on other ports.
+  /// The clusters are rebuilt after this many rounds, so that memory layout and ports do not bias the result.
   private static let roundsPerLab = 20
   /// How long the use of resources is measured.
   package var duration: Duration = .seconds(60)
@@ -62,7 +62,7 @@ package struct LeaseMeasurement: Sendable {
   }
 
   private func connection(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> Finding {
-    // Heartbeats come no later than the interval: these are so many renewals at least.
+    // Heartbeats are at most one interval apart, so this span contains at least that many renewals.
     let span = interval * renewals
     narrate("lease: one connection with a request every millisecond, for \(span.readable)")
     let cluster = try settledCluster(gate: true, workspace)
@@ -120,7 +120,7 @@ package struct LeaseMeasurement: Sendable {
       let without = try settledCluster(gate: false, workspace)
       defer { without.tearDown() }
       for number in 0..<min(Self.roundsPerLab, rounds - rates.count) {
-        // Each is first as often as the other: what the machine does meanwhile falls on both.
+        // The two clusters alternate in going first, so that other load on the machine affects both alike.
         let isFirst = number.isMultiple(of: 2)
         let first = try rate(wrk, isFirst ? with : without)
         let second = try rate(wrk, isFirst ? without : with)
@@ -129,7 +129,7 @@ package struct LeaseMeasurement: Sendable {
         rates.append((on, off))
       }
     }
-    // Of neighbours in time, since a machine has its fast and its slow minutes.
+    // Each ratio compares two consecutive rounds, since the speed of the machine varies.
     // The quartiles tell how far the median can be trusted.
     let shares = rates.map { $0.with / $0.without }.sorted()
     let percents = [1, 2, 3].map { Self.tenths(shares[min(shares.count * $0 / 4, shares.count - 1)] * 100) }

@@ -13,7 +13,7 @@ package struct MemoryMeasurement: Sendable {
   package var files: Int = 16
   package var fallbackService: [String]?
 
-  /// What the second round may add to the heap, and a report to the peak, in KiB.
+  /// The allowed growth of the heap in the second round, and of the peak during a report, in KiB.
   private static let growthBudget: Int = 256
   private static let reportBudget: Int = 4_096
 
@@ -112,7 +112,7 @@ package struct MemoryMeasurement: Sendable {
 
   private static let cause: String = "written by the drill"
 
-  /// Writes files that are older than the agent's own, in which the host lets go and takes over each second. How often it does.
+  /// Fills the journal with old files that record one outage a second, and returns the number of outages.
   private func fillJournal(of host: Host) throws(DrillError) -> Int {
     let start = Timestamp.now + .seconds(-7 * 86_400)
     var count: Int = 0

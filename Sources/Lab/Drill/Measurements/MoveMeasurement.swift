@@ -44,7 +44,7 @@ package struct MoveMeasurement: Sendable {
       )
       clusters.append(cluster)
       try cluster.settle()
-      // The bystander's questions would compete with the moves.
+      // The ARP observer is stopped, because it would compete with the moves for the CPU.
       _ = try cluster.finish()
       watches.append(try MoveWatch(in: cluster.lab))
     }

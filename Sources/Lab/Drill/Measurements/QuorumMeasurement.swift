@@ -1,4 +1,4 @@
-// What clients see when two hosts have a witness, or etcd in its place: the cuts that leave a pair with two masters or with none.
+// Measures the outage of two hosts with a witness or etcd, under faults that leave a plain pair with two masters or none.
 
 import Base
 import Election
@@ -7,7 +7,7 @@ import Settings
 import Testbed
 
 package struct QuorumMeasurement: Sendable {
-  /// What happens to the three hosts, of which alpha is master and the last one a witness.
+  /// A fault among three hosts, of which alpha is master and the last one a witness.
   package enum Event: String, CaseIterable, Sendable {
     case powerOff = "the master's host loses power"
     case masterAlone = "the master is cut off from both"
@@ -21,16 +21,16 @@ package struct QuorumMeasurement: Sendable {
     case handover = "the operator moves the address"
     case stop = "the master's agent is stopped"
     case failedProbe = "the master's probe fails"
-    // Where etcd decides.
+    // The remaining events need etcd.
     case etcdAway = "etcd does not answer for a while"
     case leaderDies = "the standby's host loses power, then etcd's leader dies"
     case leaderHangs = "the standby's host loses power, then etcd's leader hangs"
     case slowEtcd = "the standby's host loses power, and etcd takes up to 30 ms for each step"
 
-    /// Its word on the command line, such as `power-off`.
+    /// The event's name on the command line, such as `power-off`.
     package var name: String { "\(self)".map { $0.isUppercase ? "-" + $0.lowercased() : "\($0)" }.joined() }
 
-    /// What a cluster with a witness can go through.
+    /// The events that need no etcd.
     package static let ofWitness = allCases.filter { ![.etcdAway, .leaderDies, .leaderHangs, .slowEtcd].contains($0) }
   }
 
@@ -42,12 +42,12 @@ package struct QuorumMeasurement: Sendable {
   package var measuresRest = false
   package var interval = ClusterSettings.defaultInterval
   package var runs = 5
-  /// What a busy machine may add to an outage. It excuses nothing else.
+  /// An allowance for a busy machine. It widens the outage budget and no other.
   package var slack: Duration = .zero
   /// How long frames are lost, and etcd is away.
   package var duration: Duration = .seconds(20)
   package var fallbackService: [String]?
-  /// Another product on two hosts, for what it can do as well.
+  /// Another product to compare with, on two hosts and for the events that need no witness.
   package var yardstick: (any FailoverAgent)?
 
   package init(agent: Baton) { self.agent = agent }
@@ -61,7 +61,7 @@ package struct QuorumMeasurement: Sendable {
       var other: [Measurement] = []
       if let yardstick, event.isOfPairs { other = try measure(event, yardstick, hosts: 2, workspace) }
       findings.append(finding(event, measured, beside: other))
-      // A few runs say more of the moments that they hit.
+      // With fewer runs, the medians would depend too much on when the fault fell between two heartbeats.
       if event == .powerOff, etcd == nil, runs >= 5 {
         findings.append(comparison(of: measured, withPair: try measure(event, agent, hosts: 2, workspace)))
       }
@@ -73,7 +73,7 @@ package struct QuorumMeasurement: Sendable {
     return findings
   }
 
-  /// What the master's processes use while nothing happens, beside those of a cluster with a witness.
+  /// Compares the idle CPU use of a master with etcd to that of a master with a witness.
   private func costAtRest(_ workspace: Workspace) throws(DrillError) -> Finding {
     var uses: [(share: Double, memory: Double)] = []
     for etcd in [etcd, nil] {
@@ -126,7 +126,7 @@ package struct QuorumMeasurement: Sendable {
     var plan = ClusterPlan(interval: interval)
     plan.hasWitness = hosts > 2
     plan.etcd = plan.hasWitness ? etcd : nil
-    // As on machines of their own.
+    // Real-time priority keeps other programs on this machine from delaying the hosts.
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
     let cluster = try Cluster(
@@ -138,7 +138,7 @@ package struct QuorumMeasurement: Sendable {
     )
     defer { cluster.tearDown() }
     try cluster.settle()
-    // The first host has begun with etcd's word, and gives it back once both have agreed for two seconds.
+    // The first master starts with a lease from etcd, and returns it once both hosts have agreed for two seconds.
     if plan.etcd != nil { MonotonicClock.sleep(for: .seconds(4)) }
     MonotonicClock.sleep(for: delay)
     let changes = agent.stateChanges(on: cluster.alpha)
@@ -188,7 +188,7 @@ package struct QuorumMeasurement: Sendable {
       try cluster.inject(.powerOff(beta))
       MonotonicClock.sleep(for: interval * 10)
       leader.signal(event == .leaderDies ? SIGKILL : SIGSTOP)
-      // By then the others have another leader, and the lease that it knew would be over.
+      // By then etcd has elected another leader, and the lease that the old one knew would have expired.
       MonotonicClock.sleep(for: max(etcd.lease ?? .zero, .seconds(5)))
     }
     guard agent is Baton else { return MonotonicClock.sleep(for: interval * 10) }
@@ -200,7 +200,7 @@ package struct QuorumMeasurement: Sendable {
     }
   }
 
-  /// Nothing happens without etcd, or nobody answers until it is back.
+  /// Freezes etcd for a while. The master keeps the VIP or drops it until etcd is back, as configured.
   private func outlastEtcd(_ cluster: Cluster<ClusterPlan>) throws(DrillError) {
     let members = try cluster.daemon(on: cluster.hosts[cluster.hosts.count - 1]).family.filter { $0.name == "etcd" }
     guard !members.isEmpty else { throw DrillError("find", "etcd", "it does not run") }

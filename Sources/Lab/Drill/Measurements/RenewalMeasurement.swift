@@ -1,4 +1,4 @@
-// What renewing the lease costs an idle host, and whether it survives another program's large ruleset.
+// Measures the idle cost of renewing the lease, and whether renewal survives another program's large ruleset.
 
 import Base
 import Election
@@ -29,7 +29,7 @@ package struct RenewalMeasurement: Sendable {
     var findings: [Finding] = [try largeRuleset(workspace)]
     var others: [(name: String, agent: any FailoverAgent, interval: Duration)] = []
     if let baseline { others.append(("baseline", baseline, interval)) }
-    // It waits for more than three advertisements, so it detects a death as soon at half the interval.
+    // keepalived waits for more than three advertisements, so half the interval gives it the same detection time.
     if let keepalived { others.append(("keepalived", keepalived, interval / 2)) }
     findings.append(try idle("baton", agent, interval, workspace, narrate))
     for other in others { findings.append(try idle(other.name, other.agent, other.interval, workspace, narrate)) }

@@ -1,5 +1,5 @@
-// What many groups and many addresses take: until all are up, while nothing happens, for a handover of all, through a
-// reload and a flush of the firewall, and after the master's host has lost power.
+// Measures clusters with many groups or addresses: the start, idle CPU use, a handover of all groups, a reload, a flush of
+// the firewall, and a power failure of the master.
 
 import Base
 import Control
@@ -9,7 +9,7 @@ import Settings
 import Testbed
 
 package struct ScaleMeasurement: Sendable {
-  /// What a pair has, and what it may take.
+  /// The size of a configuration, and its budgets.
   package struct Load: Sendable {
     package var groups: Int
     /// How many addresses each group has.
@@ -20,7 +20,7 @@ package struct ScaleMeasurement: Sendable {
     var powerOff: Duration?
     /// From the request to the last address on the other host.
     var handover: Duration?
-    /// What the master may take of a core while nothing happens, in percent.
+    /// The master's budget of idle CPU use, in percent of a core.
     var processor: Double?
 
     fileprivate var total: Int { groups * addresses }
@@ -89,7 +89,7 @@ package struct ScaleMeasurement: Sendable {
     var idle = 0.0
     let lost = try leasesLost(in: cluster) { () throws(DrillError) in idle = rest(try cluster.daemon(on: alpha)) }
     let asked = MonotonicClock.now
-    // It answers when no group is on its way any more.
+    // The request returns when all groups have moved.
     _ = try? agent.client(of: alpha).maintenance(on: true)
     let handover = try time(since: asked, until: beta, has: load, cluster)
     _ = try? agent.client(of: alpha).maintenance(on: false)
@@ -222,7 +222,7 @@ package struct ScaleMeasurement: Sendable {
     return leasesLost(in: cluster) - before
   }
 
-  /// The same since the start.
+  /// How often a host has lost its lease since the start.
   private func leasesLost(in cluster: Cluster<ClusterPlan>) -> Int {
     cluster.hosts.flatMap { agent.loggedEvents(on: $0) }.count { (event: LoggedEvent) -> Bool in
       // An event has its reason only in words.

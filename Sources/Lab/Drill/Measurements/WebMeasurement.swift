@@ -5,7 +5,7 @@ import Control
 import Election
 import Testbed
 
-/// Measures how late heartbeats are while nobody looks, and while everybody does.
+/// Measures how late heartbeats are, first without HTTP clients and then with many.
 package struct WebMeasurement: Sendable {
   let agent: Baton
   /// The time between two heartbeats.
@@ -16,7 +16,7 @@ package struct WebMeasurement: Sendable {
 
   package init(agent: Baton) { self.agent = agent }
 
-  /// Everybody at once, on the host itself. Each says in the end how often it was answered.
+  /// Runs all three kinds of client on the master's host, and prints how many answers each kind got.
   private static let crowd = #"""
     import asyncio, os, sys, time
     os.nice(15)
@@ -96,7 +96,7 @@ package struct WebMeasurement: Sendable {
     ]
   }
 
-  /// What became of the heartbeats meanwhile.
+  /// The lateness of timers and its effects during one part of the measurement.
   private struct Observation {
     /// The bound below which 99 of 100 timers fired, on the master.
     var lateness: Double

@@ -1,4 +1,4 @@
-// What hostile servers cost the agent that asks them: memory, and the regularity of its heartbeats.
+// Measures how hostile servers affect the memory of the agent that probes them, and the regularity of its heartbeats.
 
 import Base
 import Glibc
@@ -12,12 +12,12 @@ struct HostileMeasurement {
   let duration: Duration
 
   private static let rhythm = "interval: 1s, timeout: 1s, rise: 1, fall: 3, on-failure: ignore"
-  /// Many heartbeats, so that their chance does not hide what is looked for.
+  /// The interval is short, so that the heartbeats' random jitter does not hide a delay.
   private static let interval: Duration = .milliseconds(20)
   private static let memoryBudget = 1_024
   private static let delayBudget: Duration = .milliseconds(1)
 
-  /// What one stretch of time showed.
+  /// The heartbeat gaps and the memory use during one period.
   private struct Stretch {
     var gaps: [Duration] = []
     /// The most memory, in KiB.
@@ -47,7 +47,7 @@ struct HostileMeasurement {
     defer { hostile?.end() }
     let stand = try ProbeTestbed(agent: agent, plan: plan, isPair: true, workspace: workspace) {
       (lab) throws(DrillError) in
-      // What they do is to be measured, not how much of the processor they take.
+      // The servers' answers are under test, so their CPU use must not delay the agent.
       hostile = try HostileServer.start(on: lab.hosts[0], niceness: 19, workspace: workspace)
     }
     defer { stand.tearDown() }
@@ -57,7 +57,7 @@ struct HostileMeasurement {
       return names.allSatisfy { probes[$0]?.lastOutcome != nil }
     }
     guard wereAsked else { throw DrillError("wait for", "the hostile server", "not all ports were asked") }
-    // What every attempt needs is in use by then.
+    // By then the agent has allocated the memory that every attempt needs.
     MonotonicClock.sleep(for: .seconds(6))
     let title = realtime ? " (realtime)" : ""
     narrate("services: servers that behave\(title), \(duration.readable)")

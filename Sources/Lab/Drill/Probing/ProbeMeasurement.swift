@@ -1,4 +1,4 @@
-// What many probes cost: the agents with a thousand of them, and without any, while all services answer.
+// Compares the CPU use of agents with a thousand passing probes to that of agents without any.
 
 import Base
 import Election
@@ -23,7 +23,7 @@ package struct ProbeMeasurement: Sendable {
     self.agent = agent
   }
 
-  /// Measures every kind, and no probes at all, each in a fresh lab. What is judged is what the probes add.
+  /// Measures each kind of probe, and a cluster without probes. The budget applies to the difference.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings: [Finding] = []
     var bare: [String: Double] = [:]

@@ -1,5 +1,5 @@
-// A test stand: one host of a lab with servers and an agent that asks them. Nothing is taken over here; what counts is
-// what the agent finds, and when.
+// A cluster for measuring probes: one host with servers and an agent that probes them. No failover happens here; only the
+// agent's verdicts and their times count.
 
 import Base
 import Control
@@ -18,7 +18,7 @@ struct ProbeTestbed {
   ///
   /// - Parameters:
   /// - isPair: Whether the second host has an agent too, without any server, so that heartbeats have a receiver.
-  ///   - prepare: Starts what else is asked, once the hosts are there.
+  ///   - prepare: Starts further servers, once the hosts exist.
   init(
     agent: Baton,
     plan: ClusterPlan,

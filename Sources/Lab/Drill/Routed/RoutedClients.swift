@@ -1,14 +1,14 @@
-// The client behind the router, in both families at once, and all who watch beside it.
+// The clients of both address families behind the router, and the observers that run beside them.
 
 import Base
 import Testbed
 
 /// Watches a routed lab from outside, from before a fault until the client is served again.
 final class RoutedClients {
-  /// What was seen of one VIP.
+  /// The result for one VIP.
   struct Result {
     let outage: Reading
-    /// The router's own; zero where its route did not move to the successor.
+    /// The time that the router took to change its route; zero if the route did not move to the successor.
     let delay: Duration
     /// How long two hosts answered.
     let twoHosts: Duration
@@ -50,7 +50,7 @@ final class RoutedClients {
     var results: [Result] = []
     for (index, address) in RoutedLab.virtualAddresses.enumerated() {
       let answers: AnswerLog = try holders[index].stop()
-      // Else "never two" would also be true of a watch that sees nothing.
+      // Without this check, an observer that sees nothing would also report that two hosts never answered.
       guard answers.questions.contains(where: { $0.prompt != 0 }) else {
         throw DrillError("ping", address, "no host ever answered")
       }

@@ -1,4 +1,4 @@
-// What a client behind a router sees when a VIP that is announced by BGP has to move.
+// Measures the outage of a client behind a router when a VIP that is announced by BGP moves.
 
 import Base
 import Settings
@@ -13,14 +13,14 @@ package struct RoutedMeasurement: Sendable {
   package var runs: Int = 1
   /// How long the client waits for another speaker's failover.
   package var giveUp: Duration = .seconds(3)
-  /// What a busy machine may add to an outage. It excuses nothing else.
+  /// An allowance for a busy machine. It widens the outage budget and no other.
   package var slack: Duration = .zero
 
   package init(agent: Baton) { self.agent = agent }
 
   /// Measures each row behind each router, each time in a fresh lab. Other speakers are measured behind the first router only.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    // As on machines of their own.
+    // Real-time priority keeps other programs on this machine from delaying the hosts.
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
     var findings: [Finding] = []

@@ -1,4 +1,4 @@
-// What Baton is configured with in a routed lab: one value, of which a drill changes what it is about, and its text.
+// Baton's configuration in a routed lab, as a value that a test can change and then write as YAML.
 
 import Settings
 import Testbed
@@ -15,9 +15,9 @@ package struct RoutedPlan: BatonSetup, Sendable {
   /// Whether the file has `bgp` at all.
   package var announces: Bool = true
   package var autonomousSystem: UInt32 = 65_001
-  /// The router's.
+  /// The router's AS number.
   package var peerAutonomousSystem: UInt32 = 65_000
-  /// nil for the default.
+  /// The BGP hold time; nil for the default.
   package var holdTime: Duration?
   /// Whether the sessions run over IPv6. Either way they carry both families.
   package var peersOverIPv6: Bool = false
@@ -25,7 +25,7 @@ package struct RoutedPlan: BatonSetup, Sendable {
   package var peer: [String] = []
   /// By host name: entries in YAML's flow style, in place of the router's.
   package var peers: [String: [String]] = [:]
-  /// What stands behind the group's `bgp:`.
+  /// The value of the group's key `bgp`.
   package var announcement: String = "true"
   /// Without prefix lengths; all are on `lo`.
   package var virtualAddresses: [String] = RoutedLab.virtualAddresses

@@ -1,4 +1,4 @@
-// What one run of a scenario showed, from outside: the client's attempts and the bystander's questions.
+// The result of one run of a scenario, computed from the logs of the client and of the ARP observer.
 
 import Base
 import Testbed
@@ -7,7 +7,7 @@ import Testbed
 package struct Measurement: Hashable, Sendable {
   /// The longest time in which no attempt of the client succeeded.
   package var outage: Duration
-  /// What is certain of it: without the time in which the client or the whole machine was late.
+  /// The outage without the time in which the client or the whole machine was late.
   package var certainOutage: Duration
   /// The longest time in which the machine did not run a thread that was due.
   package var standstill: Duration
@@ -28,7 +28,7 @@ package struct Measurement: Hashable, Sendable {
   package var takeovers: Int
   /// The changes of state that the first host's agent counts, where the scenario allows none; else 0.
   package var stateChanges: Int
-  /// How often the master changed, seen by the bystander or counted by the agent.
+  /// How often the master changed, as the ARP observer saw it or the agent counted it.
   package var changes: Int { max(takeovers, stateChanges) }
   /// The longest time between two attempts: the client's own lateness, the drill's noise.
   package var noise: Duration
@@ -36,7 +36,7 @@ package struct Measurement: Hashable, Sendable {
   package var slowestAnswer: Duration
   /// The longest that a new connection took, with TCP's retransmissions where the client awaited them.
   package var slowestConnection: Duration
-  /// What became of the connections that were open at the fault.
+  /// The fates of the connections that were open at the fault.
   package var connections = ConnectionTally()
   /// The expectations that were not met.
   package var problems: [String]
@@ -45,9 +45,9 @@ package struct Measurement: Hashable, Sendable {
 
   /// - Parameters:
   ///   - client: The client's attempts from the fault on.
-  ///   - answers: The bystander's questions from the fault on.
+  ///   - answers: The ARP observer's log from the fault on.
   ///   - partition: While the hosts could not hear each other.
-  ///   - machine: When the machine did not run what was due.
+  ///   - machine: The periods in which the machine stalled.
   ///   - period: The time between two attempts of the client.
   init(
     client: ClientLog,

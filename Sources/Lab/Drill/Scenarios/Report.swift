@@ -1,10 +1,10 @@
-// What the drill found, for people: one row for each agent and scenario, then what was missed.
+// The drill's report as text: one row for each agent and scenario, then the missed budgets.
 
 import Base
 
 /// The results of a drill as text.
 package enum Report {
-  /// The table and what is to be said about it.
+  /// The table and its remarks.
   ///
   /// - Parameter interval: The time between two heartbeats.
   package static func text(_ results: [DrillSuite.Result], interval: Duration) -> String {

@@ -15,7 +15,7 @@ package struct ScenarioRun {
   package var phase = Double.random(in: 0..<1)
   /// How long loss, attack and stress last.
   package var duration: Duration = .seconds(60)
-  /// What is probed, where that is not the clients' service: it has a server of its own then, which crashes in its place.
+  /// A probe of a separate server, which then crashes instead of the web server; nil to probe the web server.
   package var probed: ProbeKind?
   /// Whether the address has a MAC address that moves along.
   package var virtualMAC = false
@@ -23,7 +23,7 @@ package struct ScenarioRun {
   package var hasRoute = false
   /// The server to use where nginx is not installed; see `Service`.
   package var fallbackService: [String]?
-  /// Is told what happens while it happens.
+  /// Receives progress messages.
   package var narrate: (String) -> Void = { _ in }
 
   package init(scenario: Scenario, agent: any FailoverAgent, interval: Duration) {
@@ -46,7 +46,7 @@ package struct ScenarioRun {
       plan.servers = [probed.server]
       plan.questions = [.kind(probed, rhythm: "interval: 1s, timeout: 500ms, rise: 1, fall: 3")]
     }
-    // Where the hosts are to be short of processor time, they do not go first.
+    // The hosts get real-time priority, except in the scenario that starves them of CPU time.
     if scenario != .stress { Precedence.take(Precedence.hosts) }
     defer { Precedence.take(0) }
     narrate("two hosts, a client and a switch; \(agent.name) on both hosts")
@@ -86,7 +86,7 @@ package struct ScenarioRun {
 
     var measurement = Measurement(
       client: client.within(begin..<end),
-      // With the last answer before the fault: the first after it may already be another's.
+      // The window includes the last answer before the fault, since the next one may already be the successor's.
       answers: answers.within(begin - answers.period..<end),
       partition: partition,
       machine: machine
@@ -130,14 +130,14 @@ package struct ScenarioRun {
     }
   }
 
-  /// What has to be so before the fault.
+  /// Brings the cluster into the state that the scenario starts from.
   private func prepare(_ cluster: Cluster<ClusterPlan>) throws(DrillError) {
     switch scenario {
     case .preemptiveReturn:
       narrate("stopping \(agent.name) on alpha; beta takes over")
       try stopAlpha(cluster)
     case .attack:
-      // What is recorded here, handovers and an earlier incarnation of each agent, is what the attacker will replay.
+      // The attacker will replay the handovers and the heartbeats of earlier daemons that it records here.
       narrate("attacker records while \(agent.name) is stopped and started again on alpha")
       try stopAlpha(cluster)
       try cluster.start(on: cluster.alpha)
@@ -152,9 +152,9 @@ package struct ScenarioRun {
     MonotonicClock.sleep(for: interval * 2)
   }
 
-  /// Makes it happen, and waits for what should come of it.
+  /// Injects the scenario's fault, and waits for its expected result.
   ///
-  /// - Returns: While the hosts could not hear each other.
+  /// - Returns: The duration of the partition, in the scenario that has one.
   private func perform(_ cluster: Cluster<ClusterPlan>, _ attacker: Attacker?) throws(DrillError) -> Range<Instant>? {
     let (alpha, beta) = (cluster.alpha, cluster.beta)
     switch scenario {
@@ -257,8 +257,8 @@ package struct ScenarioRun {
     return begin..<end
   }
 
-  /// After a death: an agent that was killed alone is started again by its guardian, and where nobody is left to take
-  /// the address away the kernel will.
+  /// Checks the clean-up after a kill. The guardian restarts an agent that died alone; if both died, the kernel must let the
+  /// VIP expire.
   private func expectNoRemains(_ cluster: Cluster<ClusterPlan>, of part: ChildProcess.Part) {
     if part == .agent {
       cluster.expect("alpha to take part again") {

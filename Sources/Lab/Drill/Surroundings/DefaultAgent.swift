@@ -1,4 +1,4 @@
-// Both products with files that say only what has no default: addresses, priorities and, where needed, what to probe.
+// Minimal configurations of both products: addresses, priorities and, where needed, a probe.
 
 import Glibc
 import Testbed

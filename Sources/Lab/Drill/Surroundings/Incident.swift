@@ -3,7 +3,7 @@
 import Base
 import Testbed
 
-/// What happens to a pair in a comparison.
+/// An event that both products go through in a comparison.
 package enum Incident: String, CaseIterable, Sendable {
   case stop
   case preemptiveReturn = "return"
@@ -20,7 +20,7 @@ package enum Incident: String, CaseIterable, Sendable {
   case heartbeatsBlocked = "heartbeats-blocked"
   case partition
 
-  /// What happens, in a line.
+  /// A description of one line.
   package var summary: String {
     switch self {
     case .stop: Scenario.stop.summary

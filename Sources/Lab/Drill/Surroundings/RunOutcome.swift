@@ -1,11 +1,11 @@
-// What one product's run of one incident cost its clients.
+// The effect of one incident on the clients of one product.
 
 import Base
 import Testbed
 
 /// The outcome of one run in a comparison.
 package struct RunOutcome: Sendable {
-  /// What one client went through.
+  /// The effect on one client.
   package struct Client: Sendable {
     /// How a client uses its connections.
     package enum Kind: Sendable {

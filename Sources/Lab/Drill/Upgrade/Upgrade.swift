@@ -9,7 +9,7 @@ import Testbed
 
 /// An upgrade of a cluster and the way back.
 package struct Upgrade: Sendable {
-  /// In what way hosts come to run another release.
+  /// The procedure by which hosts change to another release.
   package enum Manner: String, Sendable, CaseIterable {
     /// One host after the other is restarted in order, the master as the last one.
     case standbyFirst = "standby-first"
@@ -22,7 +22,7 @@ package struct Upgrade: Sendable {
     /// The configuration gets a key that only the later release knows: on one host too soon, then on all after the upgrade.
     case newKey = "new-key"
 
-    /// Whether it concerns each host, so that it is another thing with more of them.
+    /// Whether the procedure restarts every host, so that it is worth repeating with three.
     package var isForAll: Bool { self == .standbyFirst || self == .masterFirst }
 
     /// How the older release is restarted into itself for comparison; nil where a process is killed, which has its own budget.
@@ -35,7 +35,7 @@ package struct Upgrade: Sendable {
     }
   }
 
-  /// The way.
+  /// The procedure of this upgrade.
   package private(set) var manner: Manner
   /// The older release.
   package let old: Release
@@ -49,7 +49,7 @@ package struct Upgrade: Sendable {
   package var interval = ClusterSettings.defaultInterval
   /// The server to use where nginx is not installed; see `Service`.
   package var fallbackService: [String]?
-  /// Is told what happens while it happens.
+  /// Receives progress messages.
   package var narrate: (@Sendable (String) -> Void) = { _ in }
 
   package init(_ manner: Manner, from old: Release, to new: Release) {

@@ -6,7 +6,7 @@ import Control
 import Glibc
 import Testbed
 
-/// A cluster on its way from one release to another.
+/// Takes a cluster from one release to another and back.
 final class UpgradeSteps {
   /// Something that was done to the cluster.
   struct Step {
@@ -103,7 +103,7 @@ final class UpgradeSteps {
   /// Has a host read another configuration.
   ///
   /// - Parameters:
-  ///   - line: What it has besides.
+  ///   - line: A line to append to the configuration.
   ///   - isRefused: Whether the host does not know that line.
   private func reload(_ host: Host, adding line: String = "", isRefused: Bool = false) throws(DrillError) {
     let agent = releases[host.number].agent
@@ -123,7 +123,7 @@ final class UpgradeSteps {
   }
 
   private func install(_ release: Release, on host: Host) throws(DrillError) {
-    // A host has a processor of its own for that.
+    // Copying at real-time priority would stall the other hosts, which share this machine's CPUs.
     Precedence.take(0)
     defer { Precedence.take(Precedence.hosts) }
     try release.agent.install(on: host)

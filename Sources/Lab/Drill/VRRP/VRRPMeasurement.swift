@@ -7,7 +7,7 @@ import Testbed
 
 /// Measures how Baton gets on with other routers.
 package struct VRRPMeasurement: Sendable {
-  /// What happens to two hosts, of which alpha is master and has the higher priority.
+  /// An event in a pair, of which alpha is master and has the higher priority.
   package enum Event: String, CaseIterable, Sendable {
     case start = "the backup starts"
     case stop = "the master stops"
@@ -80,7 +80,7 @@ package struct VRRPMeasurement: Sendable {
     _ pair: RouterPair,
     _ workspace: Workspace
   ) throws(DrillError) -> Measurement {
-    // As on machines of their own.
+    // Real-time priority keeps other programs on this machine from delaying the hosts.
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
     let plan = ClusterPlan(interval: .seconds(1))
@@ -136,7 +136,7 @@ package struct VRRPMeasurement: Sendable {
   }
 
   private func finding(_ event: Event, _ pair: RouterPair, _ all: [Measurement]) -> Finding {
-    // What others do among themselves is there for comparison.
+    // A pair without Baton is measured only for comparison.
     let isJudged = pair.first is BatonRouter || pair.second is BatonRouter
     let outages = all.map(\.outage).sorted()
     let (median, worst) = (outages[outages.count / 2], outages[outages.count - 1])
@@ -164,7 +164,7 @@ extension VRRPMeasurement.Event {
   fileprivate var budget: Duration {
     switch self {
     case .start, .priority, .comesBack: .milliseconds(5)
-    // The guardian says that it stops.
+    // After a crash the guardian sends the advertisement with priority 0, so a crash costs as much as a stop.
     case .stop, .crashes: .milliseconds(630)
     case .powerOff, .hangs, .dies: .milliseconds(3630)
     }

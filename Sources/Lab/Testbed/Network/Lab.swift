@@ -5,8 +5,8 @@
 //        alpha eth1 ──┘    │  │    └── eth1 beta        path 1 (where asked for): 10.78.0.0/24, hosts only
 //                    client┘  └watch
 //
-// "watch" is a free port of the switch for a bystander. Everything a scenario breaks it breaks from outside, on the
-// switch; the hosts run what hosts run.
+// "watch" is a free port of the switch for an observer. Network faults are injected on the switch, so the hosts need no
+// special configuration.
 
 import Glibc
 
@@ -20,14 +20,14 @@ package struct Lab: Network, Sendable {
   package let networkSwitch: Switch
   /// How many separate networks join the hosts, 1 or 2.
   package let paths: Int
-  /// Where the run's processes are written down.
+  /// The workspace that records the lab's processes for the clean-up.
   package let workspace: Workspace
   /// Where this lab's files lie.
   package let directory: String
 
-  /// The address that is kept alive, without its prefix length.
+  /// The VIP, without its prefix length.
   package static let virtualAddress = "10.77.0.100"
-  /// Its counterpart in a lab with IPv6.
+  /// The IPv6 VIP, in a lab with IPv6.
   package static let virtualAddress6: String = "2001:db8::100"
   /// The prefix length of every network in the lab.
   package static let prefixLength = 24
@@ -80,14 +80,13 @@ package struct Lab: Network, Sendable {
 
   package func heal() throws(DrillError) { try networkSwitch.heal() }
 
-  /// Whether a host's kernel has the address that is kept alive, answering for it or not, and would keep it though
-  /// nobody refreshed it.
+  /// Whether a host's kernel has the VIP with an unlimited lifetime.
   package func hasVirtualAddressForEver(_ host: Host) -> Bool {
     let command = ["ip", "-n", host.namespace, "-oneline", "address", "show", "to", Self.virtualAddress]
     return (try? Tool.run(command))?.contains("valid_lft forever") ?? false
   }
 
-  /// Has the client know the virtual address at the MAC address of the virtual router 1, whatever anybody says.
+  /// Gives the client a permanent neighbour entry for the VIP, with the MAC address of virtual router 1.
   package func fixVirtualMAC() throws(DrillError) {
     try Tool.run([
       "ip", "-n", clientNamespace, "neighbour", "replace", Self.virtualAddress, "lladdr", "00:00:5e:00:01:01", "dev",

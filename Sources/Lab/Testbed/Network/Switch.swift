@@ -8,7 +8,7 @@ package struct Switch: Sendable {
   /// The switch's network namespace.
   package let namespace: String
 
-  /// The switch's end of the bystander's cable.
+  /// The interface on which an observer sends and receives frames.
   package static let watchInterface = "watch"
 
   /// Makes bridges and an empty set of faults.

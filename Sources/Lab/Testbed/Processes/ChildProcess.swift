@@ -11,7 +11,7 @@ import Glibc
 package struct ChildProcess: Sendable {
   /// The process that was started.
   private let first: ProcessIdentity
-  /// The files on its command line that nobody else's has.
+  /// The workspace files on its command line, by which its later processes are recognised.
   private let files: Set<String>
   /// The name of its process that watches over the others, for a program that has one.
   private let guardian: String?
@@ -74,23 +74,23 @@ package struct ChildProcess: Sendable {
 
   /// A part of an agent.
   package enum Part: String, CaseIterable, Sendable {
-    /// What does the work; all of it, where nobody watches over it.
+    /// The agent; for a program without a guardian, all its processes.
     case agent
     case guardian
     /// Both.
     case everything
   }
 
-  /// Sends a signal to the program: to the process that was started or, when that is gone, to who took its place.
+  /// Sends a signal to the process that was started or, if that has ended, to its replacement.
   package func signal(_ signal: Int32) {
     if firstIsRunning { return first.signal(signal) }
     (processes(.guardian).first ?? family.first)?.signal(signal)
   }
 
-  /// Kills a part of the program at once. Where all of it is meant, nobody outlives the others for long enough to clear
-  /// up after them or to start them again.
+  /// Kills a part of the program. To kill all of it, every process is stopped first, so that none can clean up after
+  /// another or restart it.
   ///
-  /// - Parameter known: The part's processes, found beforehand so that the moment can be chosen; else they are now.
+  /// - Parameter known: The part's processes, if the caller has searched for them beforehand to control the moment.
   package func kill(_ part: Part, known: [ProcessIdentity]? = nil) {
     let known = known ?? processes(part)
     let isWhole = part == .everything || part == .agent && guardian == nil
@@ -104,7 +104,7 @@ package struct ChildProcess: Sendable {
     }
   }
 
-  /// Ends the program with all its processes, without ceremony.
+  /// Kills all processes of the program, and waits for their end.
   package func end() {
     kill(.everything)
     _ = waitForEnd(atMost: .seconds(5))

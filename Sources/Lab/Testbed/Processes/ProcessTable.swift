@@ -1,4 +1,4 @@
-// What /proc tells about processes: which belong together, what they cost, and whether a pid has been reused.
+// Reads /proc to find which processes belong together, what they cost, and whether a pid has been reused.
 //
 // Descent alone does not identify a family: the children of a process that was killed go to init. What stays is the
 // network namespace they run in and the files that their command lines name.
@@ -6,7 +6,7 @@
 import Base
 import Glibc
 
-/// A process, named for good: pids are given away again, but not with the same start time.
+/// A pid with its start time, which identifies a process even after the pid is reused.
 package struct ProcessIdentity: Hashable, Sendable {
   package let pid: pid_t
   /// When it started, in clock ticks since boot.
@@ -60,7 +60,7 @@ package enum ProcessTable {
     fields(of: pid).flatMap { $0.count > 19 ? UInt64($0[19]) : nil }
   }
 
-  /// What a process is doing, as a letter of proc(5), such as `S`, `T` (stopped) or `Z`; nil when there is none.
+  /// The state of a process as a letter of proc(5), such as `S`, `T` (stopped) or `Z`; nil if the process does not exist.
   static func state(of pid: pid_t) -> Substring? { fields(of: pid)?.first }
 
   /// The processes given and everything that descends from them, parents first.
@@ -107,7 +107,7 @@ package enum ProcessTable {
 
   /// Ends processes that may start others, or each other again: all are stopped before any is killed.
   ///
-  /// - Parameter members: Finds them; asked again until there is nobody new and nobody who still moves.
+  /// - Parameter members: Lists the processes. It is called until no new one appears and all have stopped.
   package static func end(_ members: () -> [ProcessIdentity]) {
     var stopped: Set<ProcessIdentity> = []
     _ = MonotonicClock.wait(atMost: .seconds(1)) {

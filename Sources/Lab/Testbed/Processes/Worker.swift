@@ -1,6 +1,5 @@
-// A thread of the drill inside one of the lab's network namespaces: setns moves a single thread, so that what the
-// client, the switch and the attacker do can be one program with one clock. Real-time priority, where permitted, keeps
-// the observers honest while the observed are busy.
+// A thread inside one of the lab's network namespaces. setns(2) moves a single thread, so client, observers and attacker
+// can be one program with one clock. Real-time priority, where permitted, keeps their timing accurate on a busy machine.
 
 import CLinux
 import Glibc
@@ -8,7 +7,7 @@ import Synchronization
 
 /// A thread, mostly in a network namespace.
 package final class Worker: Sendable {
-  /// What the thread is to do, and whether it could.
+  /// The thread's work, and its error if it failed.
   private final class Task: Sendable {
     let namespace: Int32?
     let body: @Sendable () throws(DrillError) -> Void
@@ -90,7 +89,7 @@ package final class Worker: Sendable {
 
   /// Waits for the thread's end.
   ///
-  /// - Throws: What ended the thread before its time.
+  /// - Throws: The error that the thread's work threw.
   package func join() throws(DrillError) {
     pthread_join(thread, nil)
     if let failure = task.failure.withLock({ $0 }) { throw failure }

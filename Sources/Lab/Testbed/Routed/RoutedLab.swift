@@ -13,7 +13,7 @@ package final class RoutedLab: Network {
   /// It has no route to a VIP until a `RoutingDaemon` runs on it. Its addresses are on its loopback interface.
   package let router: Host
   package let client: Host
-  /// Where the run's processes are written down.
+  /// The workspace that records the lab's processes for the clean-up.
   package let workspace: Workspace
   /// Where this lab's files lie.
   package let directory: String

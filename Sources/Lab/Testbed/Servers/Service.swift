@@ -6,7 +6,7 @@ import Glibc
 
 /// A running server of one host.
 package struct Service: Sendable {
-  /// Which it is.
+  /// The kind of server.
   package let server: Server
   private let process: ChildProcess
   private let failureFile: String

@@ -1,4 +1,4 @@
-// Real daemons whose group drains, with a VIP of each family, and what the tests of drains ask of them.
+// Shared steps of the tests of drains, which use a VIP of each address family.
 
 import Control
 import Drill
@@ -124,7 +124,7 @@ extension Cluster where Plan == DaemonPlan {
     }
   }
 
-  /// Waits until the clients have been told, without their writing anything.
+  /// Waits until the clients are reset, without their sending anything.
   func awaitReset(of connections: [Connection], sourceLocation: SourceLocation = #_sourceLocation) throws {
     try wait(for: "the clients to be reset", sourceLocation: sourceLocation) {
       connections.allSatisfy(\.isClientEnded)

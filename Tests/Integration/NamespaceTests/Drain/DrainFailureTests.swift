@@ -9,7 +9,7 @@ import Testing
 
 @Suite("Drains that end early", .serialized, .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct DrainFailureTests {
-  /// What may happen to a host.
+  /// A failure of one host during a drain.
   enum HostFault: CaseIterable {
     case powerOff, agentKilled, agentHangs, allKilled, allHang
 

@@ -1,4 +1,4 @@
-// What passes on the link during a drain, and what does not.
+// Tests which packets pass on the link during a drain.
 
 import Drill
 import Testbed

@@ -1,4 +1,4 @@
-// What the tests of routed networks ask of their lab.
+// Shared steps of the tests in a routed lab.
 
 import Control
 import Drill
@@ -68,7 +68,7 @@ extension Cluster where Plan == RoutedPlan {
     return lines.filter { $0.hasPrefix("baton_bgp_session_up") }.compactMap { $0.split(separator: " ").last }
   }
 
-  /// What a command prints on a host, whatever its exit status.
+  /// The output of a command on a host, whatever its exit status.
   func output(of command: String, on host: Host) -> String {
     let file: String = command == "diagnose" ? "--config \(agent.configurationPath(on: host))" : ""
     let line: String = "\(agent.tool) \(command) \(file) --runtime-directory \(agent.runtimeDirectory(of: host))"

@@ -125,7 +125,7 @@ private struct Sites {
     return try cluster.lab.shell(on: host, cluster.agent.tool + command.dropFirst("baton".count) + place)
   }
 
-  /// Takes their power.
+  /// Simulates a power failure of some hosts.
   func lose(_ hosts: [Host]) throws {
     for host in hosts {
       try cluster.inject(.powerOff(host))
