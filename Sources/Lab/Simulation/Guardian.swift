@@ -23,7 +23,7 @@ struct Guardian {
   /// What is to be sent over a route when the agent is gone, and the version of the software that signed it: most are never
   /// sent, so only those that are become bytes.
   struct Obituary {
-    let route: Route
+    let route: DirectedPath
     let heartbeat: Heartbeat
     let isOfNextVersion: Bool
   }

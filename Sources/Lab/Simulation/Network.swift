@@ -5,7 +5,7 @@
 import Base
 
 /// One direction of one path between two hosts.
-struct Route: Hashable {
+struct DirectedPath: Hashable {
   let from: Int
   let to: Int
   let path: Int
@@ -13,7 +13,7 @@ struct Route: Hashable {
 
 /// Bytes on their way.
 struct Datagram {
-  let route: Route
+  let route: DirectedPath
   var bytes: [UInt8]
   let sentAt: Int64
   /// Its number, so that a recording of it is known.
@@ -89,7 +89,7 @@ struct Network {
     routes = (0..<hosts * hosts * paths).map { RouteState(dice: Dice(seed: seed, for: "lane \($0)")) }
   }
 
-  private func index(_ route: Route) -> Int { (route.from * hosts + route.to) * paths + route.path }
+  private func index(_ route: DirectedPath) -> Int { (route.from * hosts + route.to) * paths + route.path }
 
   func ledger(from: Int, to: Int) -> Ledger { ledgers[from * hosts + to] }
 
@@ -97,21 +97,21 @@ struct Network {
     change(&ledgers[from * hosts + to])
   }
 
-  mutating func setCut(_ isCut: Bool, on route: Route) {
+  mutating func setCut(_ isCut: Bool, on route: DirectedPath) {
     routes[index(route)].isCut = isCut
     routes[index(route)].passesPings = false
   }
 
   /// Cuts the heartbeats of all paths that are not cut altogether.
   mutating func block(from: Int, to: Int) {
-    for route in (0..<paths).map({ Route(from: from, to: to, path: $0) }) where !isCut(route) {
+    for route in (0..<paths).map({ DirectedPath(from: from, to: to, path: $0) }) where !isCut(route) {
       routes[index(route)].isCut = true
       routes[index(route)].passesPings = true
     }
   }
 
   /// What a route does to pings; nil when none gets through.
-  func weatherOfPings(on route: Route) -> Weather? {
+  func weatherOfPings(on route: DirectedPath) -> Weather? {
     isCut(route) && !routes[index(route)].passesPings ? nil : routes[index(route)].weather
   }
 
@@ -122,13 +122,13 @@ struct Network {
 
   /// Whether nothing that one host sends reaches the other.
   func isCut(from: Int, to: Int) -> Bool {
-    (0..<paths).allSatisfy { isCut(Route(from: from, to: to, path: $0)) }
+    (0..<paths).allSatisfy { isCut(DirectedPath(from: from, to: to, path: $0)) }
   }
 
-  func isCut(_ route: Route) -> Bool { routes[index(route)].isCut }
+  func isCut(_ route: DirectedPath) -> Bool { routes[index(route)].isCut }
 
   /// Changes the weather; a burst of the former ends with it.
-  mutating func setWeather(_ weather: Weather, on route: Route) {
+  mutating func setWeather(_ weather: Weather, on route: DirectedPath) {
     routes[index(route)].weather = weather
     longestDelay = max(longestDelay, weather.delay.upperBound)
     routes[index(route)].burstEnds = 0

@@ -14,7 +14,7 @@ final class Prober {
   }
 
   private let specification: ProbeSpecification
-  private let place: Place
+  private let place: GroupOnHost
   private let incarnation: Int
   private var schedule: ProbeSchedule
   private var dice: Dice
@@ -27,7 +27,7 @@ final class Prober {
   private static let roundTrip: Duration = .milliseconds(1)
 
   init(_ specification: ProbeSpecification, of group: Int, on host: Int, _ incarnation: Int, _ world: World) {
-    (self.specification, place, self.incarnation) = (specification, Place(host: host, group: group), incarnation)
+    (self.specification, place, self.incarnation) = (specification, GroupOnHost(host: host, group: group), incarnation)
     dice = Dice(seed: world.scenario.seed, for: "prober \(host) \(group) \(incarnation)")
     schedule = ProbeSchedule(specification, start: .nanoseconds(world.now), phase: .random(in: 0..<1, using: &dice))
     plan(in: .milliseconds(5), world)
@@ -38,7 +38,7 @@ final class Prober {
   func serviceChanged(_ world: World) { if isConnected, isDead(world) { askAfresh(world) } }
 
   func fire(_ timer: Timer, _ world: World) {
-    let host: Host = world.hosts[place.host]
+    let host: SimulatedHost = world.hosts[place.host]
     guard !host.isAsleep else { return set(timer, in: .nanoseconds(host.sleepsUntil - world.now + 1), world) }
     switch timer {
     case .due(let number) where number != attempts: break

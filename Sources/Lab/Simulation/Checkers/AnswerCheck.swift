@@ -53,7 +53,7 @@ final class AnswerCheck {
   private var overlapLook: Int64 = .min
   private var promotedAt: [Int64]
   /// The host that handed each group to its successor, and when.
-  private var givers: [Place: (giver: Int, at: Int64)] = [:]
+  private var givers: [GroupOnHost: (giver: Int, at: Int64)] = [:]
   /// How many times as long as others hosts may take to sort out who is master, where they lose heartbeats meanwhile.
   private static let patience: Int64 = 5
   private static let moment: Int64 = 50_000_000
@@ -106,7 +106,7 @@ final class AnswerCheck {
 
   func promoted(_ host: Int, _ group: Int, because reason: Reason, _ world: World) {
     promotedAt[host] = world.now
-    givers[Place(host: host, group: group)] =
+    givers[GroupOnHost(host: host, group: group)] =
       if case .handedOverBy(let node, _, _) = reason, let giver = Plan.names.firstIndex(of: node) {
         (giver, world.now)
       } else {
@@ -276,7 +276,7 @@ final class AnswerCheck {
   /// A host, and the hosts that have recently handed the group on to it.
   private func lineage(of host: Int, _ group: Int, _ world: World) -> [Int] {
     var line = [host]
-    while let last = line.last, let claim = givers[Place(host: last, group: group)], !line.contains(claim.giver),
+    while let last = line.last, let claim = givers[GroupOnHost(host: last, group: group)], !line.contains(claim.giver),
       claim.at + settling(world) >= world.now
     {
       line.append(claim.giver)

@@ -36,7 +36,7 @@ final class BlockedCheck {
     }
   }
 
-  private func isHealthy(_ host: Host, _ world: World) -> Bool {
+  private func isHealthy(_ host: SimulatedHost, _ world: World) -> Bool {
     host.isPrompt && !host.isHeldUp && host.hasAddresses && host.linksDown.isEmpty && host.plan == world.plan
       && max(host.lastUnattended, host.wokeAt, host.floodEnds) <= disturbedAt
   }

@@ -4,7 +4,7 @@
 import Heartbeats
 
 /// A group on a host.
-struct Place: Hashable {
+struct GroupOnHost: Hashable {
   let host: Int
   let group: Int
 }

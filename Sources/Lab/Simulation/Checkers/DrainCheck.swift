@@ -11,7 +11,7 @@ import Settings
 /// Watches drains and the connections that they keep.
 final class DrainCheck {
   /// Since when each host drains each group.
-  private var drains: [Place: Int64] = [:]
+  private var drains: [GroupOnHost: Int64] = [:]
   /// When the first drain of each connection began, and since when its packets are dropped.
   private var drainedSince: [Int: Int64] = [:]
   private var droppedSince: [Int: Int64] = [:]
@@ -36,10 +36,10 @@ final class DrainCheck {
   // MARK: Always
 
   func look(_ world: World) {
-    var found: [Place: Int64] = [:]
+    var found: [GroupOnHost: Int64] = [:]
     for group in 0..<world.plan.groups {
       for host in world.draining(group: group) {
-        let place = Place(host: host, group: group)
+        let place = GroupOnHost(host: host, group: group)
         found[place] = drains[place] ?? world.now
         judgeLength(of: place, since: drains[place] ?? world.now, world)
       }
@@ -52,8 +52,8 @@ final class DrainCheck {
     drains = found
   }
 
-  private func judgeLength(of place: Place, since: Int64, _ world: World) {
-    let host: Host = world.hosts[place.host]
+  private func judgeLength(of place: GroupOnHost, since: Int64, _ world: World) {
+    let host: SimulatedHost = world.hosts[place.host]
     // The time counts from the kernel's answer, by a clock that may be slow, and an agent may be late within its lease.
     let late: Duration = Timing(interval: world.intervals.upperBound).gateTime + host.kernel.delay.upperBound * 8
     let longest: Duration = (world.scenario.plan.drain ?? .zero).scaled(by: 1.06) + late + .milliseconds(100)
@@ -73,13 +73,13 @@ final class DrainCheck {
 
   func follows(_ connection: ClientConnection, _ delivery: Delivery, _ world: World) {
     let number: Int = connection.number
-    let host: Host = world.hosts[connection.host]
+    let host: SimulatedHost = world.hosts[connection.host]
     // A host that has the group back for good begins anew.
     if host.agent?.node.isLeaving == false, host.answers(for: connection.address, at: world.now) {
       drainedSince[number] = nil
     }
     if drainedSince[number] == nil {
-      drainedSince[number] = drains[Place(host: connection.host, group: connection.group)]
+      drainedSince[number] = drains[GroupOnHost(host: connection.host, group: connection.group)]
     }
     guard delivery == .dropped else { return droppedSince[number] = nil }
     let since: Int64 = droppedSince[number] ?? world.now
@@ -94,7 +94,7 @@ final class DrainCheck {
     guard isProtected(connection, world) else { return }
     // A known limit (Docs/Design/Election.md, "Further moves"): three drain beside the master.
     guard world.hosts.count(where: { $0.takesTCP(for: connection.address, at: world.now) }) < 4 else { return }
-    let host: Host = world.hosts[connection.host]
+    let host: SimulatedHost = world.hosts[connection.host]
     if case .reaches(let other) = delivery, host.takesTCP(for: connection.address, at: world.now) {
       return world.violate("Connections", "the packets of \(describe(connection)) reach \(Plan.names[other])")
     }

@@ -29,11 +29,11 @@ final class HandoverCheck {
     let isServed: Bool
   }
 
-  private var attempts: [Place: Attempt] = [:]
+  private var attempts: [GroupOnHost: Attempt] = [:]
   /// From whom each successor has a group, and since when.
-  private var givers: [Place: (giver: Int, at: Int64)] = [:]
+  private var givers: [GroupOnHost: (giver: Int, at: Int64)] = [:]
   /// The masters according to their events, and when each former master stepped down.
-  private var masters: [Place: Int64] = [:]
+  private var masters: [GroupOnHost: Int64] = [:]
   /// When anything was last done to each host, and when its kernel or its hook last refused what a master needs.
   private var touchedAt: [Int64]
   private var refusedAt: [Int64]
@@ -68,10 +68,10 @@ final class HandoverCheck {
       guard let group = world.plan.position(of: name) else { return }
       // Without a majority nobody may have it.
       if case .noMajority = reason { refused(host, world) }
-      if to == .master { masters[Place(host: host, group: group)] = .max }
-      if from == .master { masters[Place(host: host, group: group)] = world.now }
+      if to == .master { masters[GroupOnHost(host: host, group: group)] = .max }
+      if from == .master { masters[GroupOnHost(host: host, group: group)] = world.now }
       if case .handedOverBy(let node, _, _) = reason, let giver = Plan.names.firstIndex(of: node) {
-        givers[Place(host: host, group: group)] = (giver, world.now)
+        givers[GroupOnHost(host: host, group: group)] = (giver, world.now)
       } else if case .ineligible(.addressFailure) = reason, from == .master {
         successorRefused(host, group, world)
       }
@@ -79,13 +79,13 @@ final class HandoverCheck {
       guard let group = world.plan.position(of: name) else { return }
       let mayStay = cause != .shutdown && cause != .probe
       let isServed = mayStay && world.answering(group: group).contains(host)
-      attempts[Place(host: host, group: group)] = Attempt(since: world.now, isServed: isServed)
+      attempts[GroupOnHost(host: host, group: group)] = Attempt(since: world.now, isServed: isServed)
       // A host that hands the group on must have received it.
-      givers[Place(host: host, group: group)] = nil
+      givers[GroupOnHost(host: host, group: group)] = nil
     case .handoverFailed(let name, let to, let cause):
       world.checks.outages.handoverFailed(world)
       guard let group = world.plan.position(of: name),
-        let attempt = attempts[Place(host: host, group: group)], attempt.isServed
+        let attempt = attempts[GroupOnHost(host: host, group: group)], attempt.isServed
       else { return }
       failed(group, by: host, attempt, since: attempt.since, "to \(to): \(cause)", world)
     default: break
@@ -95,8 +95,9 @@ final class HandoverCheck {
   /// A successor has just got the group and cannot hold it, since its kernel refuses the addresses. What becomes of it later
   /// is no matter of the handover.
   private func successorRefused(_ host: Int, _ group: Int, _ world: World) {
-    guard let (giver, at) = givers.removeValue(forKey: Place(host: host, group: group)), world.now - at < 1_000_000_000,
-      let attempt = attempts[Place(host: giver, group: group)], attempt.isServed
+    guard let (giver, at) = givers.removeValue(forKey: GroupOnHost(host: host, group: group)),
+      world.now - at < 1_000_000_000,
+      let attempt = attempts[GroupOnHost(host: giver, group: group)], attempt.isServed
     else { return }
     // From now on nobody else is master, and the old one takes over: after a candidacy, if its rank has just changed.
     let handover = "to \(Plan.names[host]): the kernel there refused"
@@ -180,7 +181,7 @@ final class HandoverCheck {
     if world.plan.arbiterLoss != nil, isTroubled { return true }
     if world.plan.hasQuorum, !hasMajorityOfVoters(world) { return true }
     return touchedAt[host] >= began - verdict || refusedAt[host] >= began || isLate || !isHealthy
-      || attempts[Place(host: host, group: group)]?.since != began || state.linksDown.contains("eth0")
+      || attempts[GroupOnHost(host: host, group: group)]?.since != began || state.linksDown.contains("eth0")
       || (world.plan.hasHooks && !state.hooks.isQuick) || world.hosts.contains { $0.clock.ppm.magnitude > 5000 }
       || masters.contains { $0.key.group == group && $0.key.host != host && $0.value >= since }
   }

@@ -6,17 +6,17 @@ import Election
 
 /// Follows what each host does about the connections of a master that has a hiccup.
 final class HiccupCheck {
-  private struct Place<Subject: Hashable>: Hashable {
+  private struct OnHost<Subject: Hashable>: Hashable {
     let host: Int
     let subject: Subject
   }
 
   /// Until when a kernel drops its resets from an address.
-  private var holds: [Place<VirtualAddress>: Int64] = [:]
+  private var holds: [OnHost<VirtualAddress>: Int64] = [:]
   /// The groups whose sockets an agent keeps, and whether it has seen another master meanwhile.
-  private var kept: [Place<String>: Bool] = [:]
+  private var kept: [OnHost<String>: Bool] = [:]
   /// The VIPs that an agent keeps for a drain, also while its lease has lapsed.
-  private var draining: Set<Place<VirtualAddress>> = []
+  private var draining: Set<OnHost<VirtualAddress>> = []
   /// By the group's position: the host that answered at the mark, and what has ended its connections since.
   private var owners: [Int: Int] = [:]
   private var harm: [Int: String] = [:]
@@ -31,19 +31,19 @@ final class HiccupCheck {
     switch effect {
     case .holdClients(let addresses, let time):
       look(world)
-      for address in addresses { holds[Place(host: host, subject: address)] = time.map { world.now + $0.nanoseconds } }
+      for address in addresses { holds[OnHost(host: host, subject: address)] = time.map { world.now + $0.nanoseconds } }
       world.judge.look(world)
-    case .keepSockets(let group, true): kept[Place(host: host, subject: group)] = false
+    case .keepSockets(let group, true): kept[OnHost(host: host, subject: group)] = false
     case .keepSockets(let group, false):
       let isMaster: Bool = world.hosts[host].agent?.node.groups.first { $0.settings.name == group }?.isMaster ?? false
-      if kept.removeValue(forKey: Place(host: host, subject: group)) == true, !isMaster { abort(group, host, world) }
+      if kept.removeValue(forKey: OnHost(host: host, subject: group)) == true, !isMaster { abort(group, host, world) }
     case .journal(.masterSeen(let group, let node, _)) where node != Plan.names[host]:
-      let place = Place(host: host, subject: group)
+      let place = OnHost(host: host, subject: group)
       if kept[place] == nil { abort(group, host, world) } else { kept[place] = true }
-    case .drainAddresses(_, _, let addresses): draining.formUnion(addresses.map { Place(host: host, subject: $0) })
-    case .addAddresses(_, _, let addresses): draining.subtract(addresses.map { Place(host: host, subject: $0) })
+    case .drainAddresses(_, _, let addresses): draining.formUnion(addresses.map { OnHost(host: host, subject: $0) })
+    case .addAddresses(_, _, let addresses): draining.subtract(addresses.map { OnHost(host: host, subject: $0) })
     case .removeAddresses(_, _, let addresses):
-      draining.subtract(addresses.map { Place(host: host, subject: $0) })
+      draining.subtract(addresses.map { OnHost(host: host, subject: $0) })
       look(world)
     case .closeGate, .announce: look(world)
     default: break
@@ -59,12 +59,12 @@ final class HiccupCheck {
 
   /// Whether a host's kernel drops its resets from an address.
   func holdsResets(_ host: Int, from address: VirtualAddress, _ world: World) -> Bool {
-    holds[Place(host: host, subject: address)] ?? .min >= world.now
+    holds[OnHost(host: host, subject: address)] ?? .min >= world.now
   }
 
   private func abort(_ name: String, _ host: Int, _ world: World) {
     guard let group = world.plan.position(of: name) else { return }
-    if !world.addresses(of: group).contains(where: { draining.contains(Place(host: host, subject: $0)) }) {
+    if !world.addresses(of: group).contains(where: { draining.contains(OnHost(host: host, subject: $0)) }) {
       world.judge.history?.abortConnections(of: group, on: host, world)
     }
     guard owners[group] == host, harm[group] == nil else { return }

@@ -10,7 +10,7 @@ final class ManualCheck {
   /// The host whose file decides, by group: the latest master that has not taken over against its own file.
   private var deciders: [Int: Int] = [:]
   private var formerMasters: [Int: Int] = [:]
-  private var handedOverAt: [Place: Int64] = [:]
+  private var handedOverAt: [GroupOnHost: Int64] = [:]
 
   func willApply(_ command: Command, _ world: World) {
     if case .handover(_, let group, _) = command { askedAt[group] = world.now }
@@ -19,7 +19,7 @@ final class ManualCheck {
   func noted(_ event: Event, _ host: Int, _ world: World) {
     guard case .transition(let name, _, let state, _, let reason) = event, let group = world.plan.position(of: name)
     else { return }
-    let place = Place(host: host, group: group)
+    let place = GroupOnHost(host: host, group: group)
     if case .handedOverTo = reason { handedOverAt[place] = world.now }
     guard state == .master else { return }
     defer { formerMasters[group] = lastMasters.updateValue(host, forKey: group) }

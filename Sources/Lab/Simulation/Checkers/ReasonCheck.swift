@@ -14,7 +14,7 @@ final class ReasonCheck {
   /// The terms of the releases that each agent has taken in its present incarnation.
   private var taken: [WireLog.PeerKey: UInt64] = [:]
   /// Since when each agent has been a backup.
-  private var backupSince: [WireLog.Place: Int64] = [:]
+  private var backupSince: [WireLog.GroupKey: Int64] = [:]
 
   func begins(_ host: Int) { taken = taken.filter { $0.key.host != host } }
 
@@ -29,7 +29,7 @@ final class ReasonCheck {
     _ world: World
   ) {
     let group = Plan.id(of: WireID(name: name))
-    defer { backupSince[WireLog.Place(host: host, group: group)] = to == .backup ? world.now : nil }
+    defer { backupSince[WireLog.GroupKey(host: host, group: group)] = to == .backup ? world.now : nil }
     let complaint =
       to == .master
       ? complaintOfPromotion(reason, group, term, host, world) : complaint(reason, name, group, from, host, world)
@@ -43,11 +43,11 @@ final class ReasonCheck {
     -> String?
   {
     let words = world.checks.wire
-    let place = WireLog.Place(host: host, group: group)
+    let place = WireLog.GroupKey(host: host, group: group)
     // It waits for nobody, and may have heard of masters that have left since.
     if world.checks.anycast.isInPlay, reason == .joined || reason == .noMaster {
       let hasServer: Bool = world.hosts.indices.contains {
-        words.saidMaster[WireLog.Place(host: $0, group: group)] != nil && $0 != host
+        words.saidMaster[WireLog.GroupKey(host: $0, group: group)] != nil && $0 != host
       }
       return reason == .joined && !hasServer ? "no other host has said that it serves" : nil
     }
@@ -61,7 +61,7 @@ final class ReasonCheck {
     let peerKey = WireLog.PeerKey(host: host, group: group, other: other)
     let back = WireLog.PeerKey(host: other, group: group, other: host)
     let saidMaster = ([group] + origin(of: group, on: host, with: other, world)).lazy
-      .compactMap { words.saidMaster[WireLog.Place(host: other, group: $0)] }.first
+      .compactMap { words.saidMaster[WireLog.GroupKey(host: other, group: $0)] }.first
     let startedAt = world.hosts[host].startedAt
     switch reason {
     case .masterDead(_, let silence, let challenges):
@@ -116,7 +116,7 @@ final class ReasonCheck {
     }
     guard let node = world.hosts[host].agent?.node else { return nil }
     let context = node.context(at: world.hosts[host].clock.time(at: world.now))
-    if let since = backupSince[WireLog.Place(host: host, group: group)],
+    if let since = backupSince[WireLog.GroupKey(host: host, group: group)],
       let patience = node.groups.first(where: { Plan.id(of: $0.id) == group })?.timeout(context),
       Duration.nanoseconds(world.now - since) >= patience.scaled(by: 1 - Timing.drift)
     {

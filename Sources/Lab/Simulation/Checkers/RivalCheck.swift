@@ -5,7 +5,7 @@ import Election
 
 final class RivalCheck {
   /// The node that each host has yielded to, until the group has a new master.
-  private var winners: [Place: String] = [:]
+  private var winners: [GroupOnHost: String] = [:]
 
   func noted(_ event: Event, _ host: Int, _ world: World) {
     guard world.plan.isRouted, world.plan.earlier.isEmpty, world.checks.promises.mark > 0,
@@ -15,8 +15,9 @@ final class RivalCheck {
     if state == .master { winners = winners.filter { $0.key.group != group } }
     switch reason {
     case .yielded(let node), .yieldedToIncumbent(let node), .yieldedToSuccessor(let node), .yieldedToRouted(let node):
-      winners[Place(host: host, group: group)] = node
-      guard let other = Plan.names.firstIndex(of: node), winners[Place(host: other, group: group)] == Plan.names[host]
+      winners[GroupOnHost(host: host, group: group)] = node
+      guard let other = Plan.names.firstIndex(of: node),
+        winners[GroupOnHost(host: other, group: group)] == Plan.names[host]
       else { return }
       world.violate("Rivals", "\(Plan.names[host]) and \(node) have yielded \(name) to each other")
     default: break

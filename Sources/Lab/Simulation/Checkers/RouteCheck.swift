@@ -55,7 +55,7 @@ final class RouteCheck {
       world.isLinked(host), isPrompt(host, world), world.hosts[host].agent?.node.isMoving == false,
       !world.routers.paths(to: address).contains(where: { hasUnheardRoute($0, by: host, world) }),
       // Where all hosts are equal, none outbids another.
-      world.routers.speakers[host].routes[address] != Routers.Route(term: nil)
+      world.routers.speakers[host].routes[address] != Routers.BGPRoute(term: nil)
     else { return holders[address] = nil }
     guard let holder = holders[address], holder.host == host else {
       holders[address] = (host, world.now)

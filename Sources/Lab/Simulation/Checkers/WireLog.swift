@@ -15,7 +15,7 @@ final class WireLog {
     let other: Int
   }
 
-  struct Place: Hashable {
+  struct GroupKey: Hashable {
     let host: Int
     let group: WireID
   }
@@ -27,7 +27,7 @@ final class WireLog {
   }
 
   /// When each host first said that it is master, and in which incarnation; and when each said that it is leaving.
-  private(set) var saidMaster: [Place: (incarnation: Int, at: Int64)] = [:]
+  private(set) var saidMaster: [GroupKey: (incarnation: Int, at: Int64)] = [:]
   private(set) var sentShutdownNotice: [Int: Int64] = [:]
   /// What each host has released to another one, and whose offers it has said that it is ready for.
   private(set) var releases: [PeerKey: Release] = [:]
@@ -37,7 +37,7 @@ final class WireLog {
   private(set) var believed: [PeerKey: GroupRecord] = [:]
   private(set) var heardMaster: Set<PeerKey> = []
   /// Where a backup has heard of any master since it was none, nor had failed to hand the group over.
-  private(set) var knowsMaster: Set<Place> = []
+  private(set) var knowsMaster: Set<GroupKey> = []
   /// By whom, in which incarnation and under which configuration, each agent has heard of a group.
   private(set) var informants: [PeerKey: (incarnation: UInt64, fingerprint: UInt64)] = [:]
   /// The successors to which each host has released a group.
@@ -81,7 +81,7 @@ final class WireLog {
     if heartbeat.flags.contains(.leaving) { sentShutdownNotice[host] = world.now }
     for record in heartbeat.groups {
       if record.state == .master {
-        let place = Place(host: host, group: Plan.id(of: record.id))
+        let place = GroupKey(host: host, group: Plan.id(of: record.id))
         if saidMaster[place] == nil { saidMaster[place] = (world.hosts[host].incarnations, world.now) }
       }
       guard record.handover == .release || record.handover == .ready,
@@ -131,7 +131,7 @@ final class WireLog {
       guard record.state == .master else { continue }
       heardMaster.insert(peerKey)
       if node.groups[index].publicState == .backup {
-        knowsMaster.insert(Place(host: host, group: Plan.id(of: record.id)))
+        knowsMaster.insert(GroupKey(host: host, group: Plan.id(of: record.id)))
       }
     }
   }
@@ -153,9 +153,9 @@ final class WireLog {
       guard let other = Plan.names.firstIndex(of: name) else { return }
       verdicts[host][other] = nil
     case .handoverFailed(let group, _, _):
-      knowsMaster.remove(Place(host: host, group: Plan.id(of: WireID(name: group))))
+      knowsMaster.remove(GroupKey(host: host, group: Plan.id(of: WireID(name: group))))
     case .transition(let group, _, to: .master, _, _):
-      knowsMaster.remove(Place(host: host, group: Plan.id(of: WireID(name: group))))
+      knowsMaster.remove(GroupKey(host: host, group: Plan.id(of: WireID(name: group))))
     case .transition(let group, _, _, _, .handedOverTo(let node, _, _)):
       guard let other = Plan.names.firstIndex(of: node) else { return }
       gaveTo.insert(PeerKey(host: host, group: Plan.id(of: WireID(name: group)), other: other))

@@ -39,16 +39,16 @@ package struct Databases {
     var promotions = 0
   }
 
-  private var servers: [Place: Server] = [:]
+  private var servers: [GroupOnHost: Server] = [:]
   private var numbers: UInt64 = 0
   private var timelines: UInt32 = 1
 
   /// Nil where there is no server.
-  func isPrimary(_ place: Place) -> Bool? { servers[place].map { $0.isRunning && $0.isPrimary } }
+  func isPrimary(_ place: GroupOnHost) -> Bool? { servers[place].map { $0.isRunning && $0.isPrimary } }
 
-  func wasEverPromoted(_ place: Place) -> Bool { servers[place]?.promotions ?? 0 > 0 }
+  func wasEverPromoted(_ place: GroupOnHost) -> Bool { servers[place]?.promotions ?? 0 > 0 }
 
-  mutating func apply(_ step: Command.DatabaseStep, at place: Place) {
+  mutating func apply(_ step: Command.DatabaseStep, at place: GroupOnHost) {
     var server: Server = servers[place] ?? Server()
     numbers += 10
     switch step {
@@ -72,14 +72,14 @@ package struct Databases {
   }
 
   /// What a probe of the primary finds; nil where there is no server.
-  func result(at place: Place, with kind: Evidence) -> ProbeResult? {
+  func result(at place: GroupOnHost, with kind: Evidence) -> ProbeResult? {
     guard let server = servers[place] else { return nil }
     guard server.isRunning else { return ProbeResult(outcome: .refused) }
     var evidence = RoleEvidence(role: server.isPrimary ? .primary : .replica, instance: server.instance)
     if kind == .timelines { evidence.history = .timeline(server.timeline, system: 1) }
     if kind == .ids { evidence.history = .replicationID(server.id, promotedFrom: server.promotedFrom) }
     evidence.isReplicating =
-      !server.isPrimary && server.source.flatMap { isPrimary(Place(host: $0, group: place.group)) } == true
+      !server.isPrimary && server.source.flatMap { isPrimary(GroupOnHost(host: $0, group: place.group)) } == true
     return ProbeResult(
       outcome: server.isPrimary ? .passed(.milliseconds(1)) : .wrongRole("it is a replica"),
       evidence: evidence

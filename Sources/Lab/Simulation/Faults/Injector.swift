@@ -71,7 +71,7 @@ final class Injector {
     guard let history = world.judge.history else { return }
     switch step {
     case .begin(let incident):
-      let host: Host = world.hosts[incident.host]
+      let host: SimulatedHost = world.hosts[incident.host]
       guard host.isPowered, !host.isAsleep || incident.kind == .power else { return pending -= 1 }
       let index: Int = history.begin(incident, world)
       for command in commands(toBegin: incident, world) { world.apply(command) }
@@ -107,7 +107,7 @@ final class Injector {
     case .reload: return [.reload(host, .comment)]
     case .forgery: return [.replay, .reflect, .tamper, .forge].map { .attack($0, on: host, count: 10) }
     case .crash, .hang, .errors:
-      let isPrimary: Bool? = world.databases.isPrimary(Place(host: host, group: 0))
+      let isPrimary: Bool? = world.databases.isPrimary(GroupOnHost(host: host, group: 0))
       baselines[host] = baselines[host] ?? (world.hosts[host].services[0][0].state, isPrimary)
       if incident.kind == .crash, isPrimary != nil { return [.database(host, group: 0, .dies)] }
       return [service(incident.kind.service ?? .ill, on: host)]
@@ -125,7 +125,8 @@ final class Injector {
     case .crash, .hang, .errors:
       if let state = open.compactMap(\.service).last { return [service(state, on: host)] }
       guard let baseline = baselines.removeValue(forKey: host) else { return [] }
-      let hasDied: Bool = world.databases.result(at: Place(host: host, group: 0), with: .uptime)?.outcome == .refused
+      let hasDied: Bool =
+        world.databases.result(at: GroupOnHost(host: host, group: 0), with: .uptime)?.outcome == .refused
       guard hasDied else { return [service(baseline.state, on: host)] }
       return [.database(host, group: 0, baseline.isPrimary == true ? .restarts : .follows)]
     }

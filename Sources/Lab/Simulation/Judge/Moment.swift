@@ -23,7 +23,7 @@ struct Moment: Equatable {
     services = world.hosts.map { $0.services[group][0].state }
     restarting = all.filter { world.now < world.hosts[$0].restartEnds }
     up = all.filter { index in
-      let host: Host = world.hosts[index]
+      let host: SimulatedHost = world.hosts[index]
       return host.agent?.isStopped == false && !host.isIsolated && world.checks.wire.stoppedAt[index] < host.startedAt
     }
     // Each node forms a majority with etcd.

@@ -8,7 +8,7 @@ extension World {
   func announceRoutes(to addresses: [VirtualAddress], of group: WireID, term: UInt64?, _ host: Int) {
     note("\(name(of: group)): announces its routes" + (term.map { ", term \($0)" } ?? ""), of: host)
     checks.routes.announces(addresses, host, self)
-    for address in addresses { routers.speakers[host].routes[address] = Routers.Route(term: term) }
+    for address in addresses { routers.speakers[host].routes[address] = Routers.BGPRoute(term: term) }
     look()
   }
 
@@ -42,7 +42,7 @@ extension World {
   }
 
   /// A heartbeat as it is understood on a route. A node that hears no count of sessions acts as an earlier release does.
-  func understood(_ heartbeat: Heartbeat, on route: Route) -> Heartbeat {
+  func understood(_ heartbeat: Heartbeat, on route: DirectedPath) -> Heartbeat {
     guard plan.earlier.contains(route.from) || plan.earlier.contains(route.to) else { return heartbeat }
     var plain: Heartbeat = heartbeat
     for index in plain.groups.indices { plain.groups[index].bgpSessions = nil }

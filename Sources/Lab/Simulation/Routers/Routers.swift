@@ -6,14 +6,14 @@ import Election
 
 /// The routers' table, and each host's BGP speaker.
 struct Routers {
-  struct Route: Equatable {
+  struct BGPRoute: Equatable {
     /// Nil where all hosts are equal.
     let term: UInt64?
   }
 
   struct Speaker {
     /// What the agent wants announced.
-    var routes: [VirtualAddress: Route] = [:]
+    var routes: [VirtualAddress: BGPRoute] = [:]
     /// When it closes its session, unless the agent renews its lease.
     var leaseEnds: Int64 = .min
     /// The routers that refuse its session.
@@ -22,7 +22,7 @@ struct Routers {
     var count = BGPSessionCount()
     var isEstablished: Bool { count.established > 0 }
     /// What the routers have heard of it, and since when they hear nothing.
-    fileprivate var sent: [VirtualAddress: Route] = [:]
+    fileprivate var sent: [VirtualAddress: BGPRoute] = [:]
     fileprivate var silentSince: Int64?
   }
 
@@ -31,8 +31,8 @@ struct Routers {
   static let holdTime: Duration = .seconds(90)
 
   var speakers: [Speaker]
-  private var table: [[VirtualAddress: Route]]
-  private var updates: [(at: Int64, host: Int, routes: [VirtualAddress: Route])] = []
+  private var table: [[VirtualAddress: BGPRoute]]
+  private var updates: [(at: Int64, host: Int, routes: [VirtualAddress: BGPRoute])] = []
 
   init(hosts: Int) {
     speakers = Array(repeating: Speaker(), count: hosts)
@@ -48,7 +48,7 @@ struct Routers {
     if isSilent, now < (former ?? now) + Self.holdTime.nanoseconds {
       return former == nil ? now + Self.holdTime.nanoseconds : nil
     }
-    let routes: [VirtualAddress: Route] = speakers[host].isEstablished && !isSilent ? speakers[host].routes : [:]
+    let routes: [VirtualAddress: BGPRoute] = speakers[host].isEstablished && !isSilent ? speakers[host].routes : [:]
     guard routes != speakers[host].sent else { return nil }
     speakers[host].sent = routes
     updates.append((now + Self.delay.nanoseconds, host, routes))

@@ -76,13 +76,16 @@ extension World {
     case .noise:
       let bytes = (0..<dice.number(0...300)).map { _ in UInt8.random(in: .min ... .max, using: &dice) }
       let from = (host + 1) % hosts.count
-      return disguised(Datagram(route: Route(from: from, to: host, path: 0), bytes: bytes, sentAt: now), to: host)
+      return disguised(
+        Datagram(route: DirectedPath(from: from, to: host, path: 0), bytes: bytes, sentAt: now),
+        to: host
+      )
     }
   }
 
   private func disguised(_ datagram: Datagram, to host: Int) -> Datagram {
     var hostile = Datagram(
-      route: Route(from: datagram.route.from, to: host, path: datagram.route.path),
+      route: DirectedPath(from: datagram.route.from, to: host, path: datagram.route.path),
       bytes: datagram.bytes,
       sentAt: datagram.sentAt
     )

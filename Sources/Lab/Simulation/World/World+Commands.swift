@@ -101,9 +101,9 @@ extension World {
       checks.allUnhealthy.serviceChanged(self)
       for prober in hosts[host].agent?.probers ?? [] { prober.serviceChanged(self) }
     case .database(let host, let group, let step):
-      databases.apply(step, at: Place(host: host, group: group))
+      databases.apply(step, at: GroupOnHost(host: host, group: group))
       // The checks know only healthy and unhealthy services.
-      let service: Command.Service = databases.isPrimary(Place(host: host, group: group)) == true ? .well : .ill
+      let service: Command.Service = databases.isPrimary(GroupOnHost(host: host, group: group)) == true ? .well : .ill
       let change = Command.probe(host, group: group, name: "http", service, by: nil)
       checks.willApply(change, self)
       applyToHost(change)
@@ -152,7 +152,7 @@ extension World {
       for a in hosts.indices where from == nil || from == a {
         for b in hosts.indices where a != b && (to == nil || to == b) {
           for route in 0..<scenario.plan.paths where path == nil || path == route {
-            network.setWeather(weather, on: Route(from: a, to: b, path: route))
+            network.setWeather(weather, on: DirectedPath(from: a, to: b, path: route))
           }
         }
       }
@@ -163,7 +163,7 @@ extension World {
 
   private func setCut(_ isCut: Bool, _ from: Int, _ to: Int, _ path: Int?) {
     for route in 0..<scenario.plan.paths where path == nil || path == route {
-      network.setCut(isCut, on: Route(from: from, to: to, path: route))
+      network.setCut(isCut, on: DirectedPath(from: from, to: to, path: route))
     }
   }
 
@@ -238,7 +238,7 @@ extension World {
     for host in hosts.indices {
       // What made it late until now may still show.
       if hosts[host].isHeldUp || hosts[host].kernel.silentUntil > now { hosts[host].lastUnattended = now }
-      hosts[host].lateness = Host.usualLateness
+      hosts[host].lateness = SimulatedHost.usualLateness
       hosts[host].stall = (0, .zero)
       hosts[host].traps = []
       hosts[host].forwarder.fault = .none
@@ -246,7 +246,8 @@ extension World {
       routers.speakers[host].refusing = []
       hosts[host].hooks = .quick(.milliseconds(5))
       hosts[host].services = hosts[host].services.map { $0.map { _ in LocalService() } }
-      for group in hosts[host].services.indices where databases.isPrimary(Place(host: host, group: group)) == false {
+      for group in hosts[host].services.indices
+      where databases.isPrimary(GroupOnHost(host: host, group: group)) == false {
         hosts[host].services[group][0].state = .ill
       }
       hosts[host].kernel.delay = .microseconds(100)...(.microseconds(300))

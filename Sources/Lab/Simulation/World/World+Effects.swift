@@ -90,7 +90,7 @@ extension World {
     case .refreshAddresses(let addresses): ask(host, WireID.none, 0, addresses, .refresh)
     case .obituary(let heartbeat, let peer):
       guard let agent = hosts[host].agent else { return nil }
-      let route = Route(from: host, to: position(of: peer, agent.node), path: Int(heartbeat.path))
+      let route = DirectedPath(from: host, to: position(of: peer, agent.node), path: Int(heartbeat.path))
       agent.keep(Guardian.Obituary(route: route, heartbeat: heartbeat, isOfNextVersion: hosts[host].isOfNextVersion))
     case .addAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .add)
     case .removeAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .remove)
@@ -168,7 +168,7 @@ extension World {
 
   private func send(_ heartbeat: Heartbeat, to peer: Int, _ host: Int) {
     guard let agent = hosts[host].agent else { return }
-    let route = Route(from: host, to: position(of: peer, agent.node), path: Int(heartbeat.path))
+    let route = DirectedPath(from: host, to: position(of: peer, agent.node), path: Int(heartbeat.path))
     checks.says(heartbeat, host, self)
     let bytes = encode(understood(heartbeat, on: route), isOfNextVersion: hosts[host].isOfNextVersion)
     transmit(Datagram(route: route, bytes: bytes, sentAt: now))

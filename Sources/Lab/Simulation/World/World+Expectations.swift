@@ -140,20 +140,20 @@ extension World {
   }
 
   /// Whether a handover is under way, which may wait for hooks while another host answers, or this one.
-  private func isHandingOver(_ group: Int, on host: Host) -> Bool {
+  private func isHandingOver(_ group: Int, on host: SimulatedHost) -> Bool {
     self.group(group, on: host)?.handover.map { $0.phase != .request } ?? false
   }
 
   /// Whether a host may not hold a group for now, such as one that is leaving, or whose hook has refused it.
-  private func isHindered(_ group: Int, on host: Host) -> Bool {
+  private func isHindered(_ group: Int, on host: SimulatedHost) -> Bool {
     guard let node = host.agent?.node, let group = self.group(group, on: host) else { return false }
     return group.publicState == .fault || group.ineligibility(node.context(at: host.clock.time(at: now))) != nil
   }
 
-  private func term(of group: Int, on host: Host) -> UInt64 { self.group(group, on: host)?.terms.current ?? 0 }
+  private func term(of group: Int, on host: SimulatedHost) -> UInt64 { self.group(group, on: host)?.terms.current ?? 0 }
 
   /// A group as the agent on a host has it.
-  private func group(_ group: Int, on host: Host) -> Group? {
+  private func group(_ group: Int, on host: SimulatedHost) -> Group? {
     host.agent?.node.groups.first { plan.position(of: $0.settings.name) == group }
   }
 

@@ -210,7 +210,7 @@ extension World {
   static let freshProbeTime: Duration = .microseconds(1100)
 
   private func ownResult(of host: Int, _ group: Int, _ probe: Int) -> ProbeResult {
-    databases.result(at: Place(host: host, group: group), with: plan.evidence)
+    databases.result(at: GroupOnHost(host: host, group: group), with: plan.evidence)
       ?? ProbeResult(outcome: ask(hosts[host].service(probe, of: group, at: now), of: host, group, probe, for: host))
   }
 
@@ -240,7 +240,8 @@ extension World {
   /// Whether a host can ask something of another one by its first address; TCP gets through any weather.
   private func reaches(_ host: Int, _ other: Int) -> Bool {
     [host, other].allSatisfy { hosts[$0].isPowered && !hosts[$0].isAsleep && !hosts[$0].isDown(0) }
-      && !network.isCut(Route(from: host, to: other, path: 0)) && !network.isCut(Route(from: other, to: host, path: 0))
+      && !network.isCut(DirectedPath(from: host, to: other, path: 0))
+      && !network.isCut(DirectedPath(from: other, to: host, path: 0))
   }
 
   // MARK: The ledger

@@ -11,7 +11,7 @@ extension World {
     measureOutages(after: event, host)
     if case .defect(let text) = event { violate("Defect", "\(Plan.names[host]): \(text)") }
     if case .primary(let name, .promoted) = event, let group = plan.position(of: name),
-      !databases.wasEverPromoted(Place(host: host, group: group))
+      !databases.wasEverPromoted(GroupOnHost(host: host, group: group))
     {
       violate("Promotion", "\(Plan.names[host]) takes a restart of its database for a promotion")
     }

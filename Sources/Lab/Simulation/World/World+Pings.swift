@@ -23,8 +23,8 @@ extension World {
   }
 
   /// The route that pings of an address take.
-  func pingRoute(from: Int, to: Int, _ address: VirtualAddress) -> Route {
-    Route(from: from, to: to, path: address.interface == "eth1" && scenario.plan.paths > 1 ? 1 : 0)
+  func pingRoute(from: Int, to: Int, _ address: VirtualAddress) -> DirectedPath {
+    DirectedPath(from: from, to: to, path: address.interface == "eth1" && scenario.plan.paths > 1 ? 1 : 0)
   }
 
   /// How long a packet takes; nil when it is lost.

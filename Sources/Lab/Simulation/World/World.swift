@@ -35,7 +35,7 @@ package final class World {
   }
   /// The shortest and the longest heartbeat interval that there was.
   private(set) var intervals: ClosedRange<Duration>
-  var hosts: [Host]
+  var hosts: [SimulatedHost]
   var network: Network
   var clients = Clients()
   var databases = Databases()
@@ -88,7 +88,7 @@ package final class World {
     hosts = (0..<plan.nodes).map { index in
       var luck = Dice(seed: scenario.seed, for: "host \(index)")
       let origin = Int64.random(in: 0...1_000_000_000_000_000, using: &luck)
-      return Host(index: index, origin: origin, plan: plan, seed: scenario.seed, luck: luck)
+      return SimulatedHost(index: index, origin: origin, plan: plan, seed: scenario.seed, luck: luck)
     }
     checks = Checks(hosts: plan.nodes)
     for host in hosts.indices {

@@ -122,7 +122,7 @@ struct LocalService {
 }
 
 /// One host.
-final class Host {
+final class SimulatedHost {
   let index: Int
   var isPowered = true
   var isAsleep = false
@@ -152,7 +152,7 @@ final class Host {
   var nodeDice: Dice
   var luck: Dice
   /// How late timers fire.
-  var lateness = Host.usualLateness
+  var lateness = SimulatedHost.usualLateness
   /// In how many of a thousand cases the agent stalls before a deed, and for how long at most.
   var stall = (perMille: 0, span: Duration.zero)
   /// What is to be done at the agent's next effect of a kind.
