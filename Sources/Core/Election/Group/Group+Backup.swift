@@ -138,7 +138,8 @@ extension Group {
   /// The nodes that must answer this node's claim before it takes over.
   private func preVoters(of backup: Backup, _ context: Context) -> Set<Int> {
     guard !backup.isOverdue(at: context.now) else { return [] }
-    // Clients wait for a new primary. Asking every node takes one round trip, which is shorter than waiting for reports.
+    // Clients wait for a new primary. Asking every node takes one round trip, which is shorter than waiting for
+    // reports.
     if settings.followsPrimary { return Set(peers.indices.filter { context.peers[$0].isAlive }) }
     // A resuming last master goes before all ranks, so it needs the pre-vote of every live member.
     let members: [Int] = precedence(context) == nil ? [] : peers.liveMembers(of: settings, context)

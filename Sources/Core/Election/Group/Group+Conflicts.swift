@@ -63,7 +63,8 @@ extension Group {
     }
   }
 
-  /// Leaves the group to a foreign host that has answered for a VIP while no node held it. Docs/Design/Election.md#address-conflicts
+  /// Leaves the group to a foreign host that has answered for a VIP while no node held it.
+  /// Docs/Design/Election.md#address-conflicts
   mutating func decideForeignOwner(_ pass: inout Pass) -> RuleResult {
     guard let claim = addresses.takeEarlyConflict() else { return .settled }
     report(claim, &pass)

@@ -5,7 +5,8 @@ import Base
 extension Group {
   /// Evaluates the group: reads the peers' reports, applies the rules until none fires, and acts on the final state.
   mutating func evaluate(_ pass: inout Pass) {
-    // Terms, verdicts and roles come first, since eligibility and rank follow from them. A role follows from the verdicts.
+    // Terms, verdicts and roles come first, since eligibility and rank follow from them. A role follows from the
+    // verdicts.
     reviewTerms(&pass)
     probes.hear(peers, in: settings, &pass)
     reviewRole(&pass)
@@ -94,7 +95,8 @@ extension Group {
     }
   }
 
-  /// Leaves `init` once all peers are heard or the time is up, and the probes have a verdict. Docs/Design/Election.md#states
+  /// Leaves `init` once all peers are heard or the time is up, and the probes have a verdict.
+  /// Docs/Design/Election.md#states
   private mutating func decideListening(until earliest: Instant, _ pass: inout Pass) -> RuleResult {
     if case .vrrp(var vrrp) = election {
       defer { election = .vrrp(vrrp) }
@@ -130,7 +132,8 @@ extension Group {
     return isReportDue ? latest : context.contactUntil.map { min($0, latest) }
   }
 
-  /// Leaves `fault` when its cause is gone, or to keep a group for which no node is healthy. Docs/Design/Election.md#rank-and-eligibility
+  /// Leaves `fault` when its cause is gone, or to keep a group for which no node is healthy.
+  /// Docs/Design/Election.md#rank-and-eligibility
   private mutating func decideFault(_ former: Ineligibility, _ pass: inout Pass) -> RuleResult {
     if decidePromotionHook(&pass) == .changed { return .changed }
     if !acceptsUnhealthy(pass.context) { refuseOffers(&pass) }

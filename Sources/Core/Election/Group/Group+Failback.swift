@@ -65,7 +65,7 @@ extension Group {
 
   /// Suspends failback if the release that this node has just accepted was a manual handover. Failback stays enabled if
   /// the old master was ineligible, since it had to give up the group anyway.
-  mutating func noteHandover(by release: GroupRecord, _ pass: inout Pass) {
+  mutating func beginLasting(after release: GroupRecord, _ pass: inout Pass) {
     guard release.cause == .operator, release.state == .backup, release.reason != Reason.ineligible(.maintenance).code,
       needsLasting(pass.context)
     else { return }

@@ -238,7 +238,7 @@ extension Group {
       return .settled
     }
     terms.noteAccepted(release.term)
-    noteHandover(by: release, &pass)
+    beginLasting(after: release, &pass)
     return .changed
   }
 

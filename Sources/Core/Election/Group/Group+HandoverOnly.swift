@@ -67,6 +67,6 @@ extension Group {
     if handovers.policy.isActive, publicState != .initial {
       move = PendingMove(records(pass.context), isVacant: evidenceOfMaster(pass.context) == nil, settings, pass.context)
     }
-    handovers.moves.note(move, of: settings.name, &pass)
+    handovers.moves.review(move, of: settings.name, &pass)
   }
 }

@@ -62,8 +62,8 @@ extension Group {
     answering: Instant,
     under fingerprint: UInt64?
   ) -> RuleResult {
-    let isNews = peers[node].note(record, said: said, answering: answering, under: fingerprint)
-    guard isNews || peers.request.takesAnyReport else { return .settled }
+    let change: RuleResult = peers[node].note(record, said: said, answering: answering, under: fingerprint)
+    guard change == .changed || peers.request.takesAnyReport else { return .settled }
     let former = peers[node].record
     // A peer that has just yielded or was unheard until now may have been master, so neighbours may have cached its
     // MAC.

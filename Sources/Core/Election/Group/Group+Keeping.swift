@@ -77,7 +77,8 @@ extension Group {
     return mayKeep(context) && !peers.hasEligibleNode(context)
   }
 
-  /// Takes the group although this node is unhealthy, by a handover or because it has no master. Docs/Design/Election.md#all-nodes-unhealthy
+  /// Takes the group although this node is unhealthy, by a handover or because it has no master.
+  /// Docs/Design/Election.md#all-nodes-unhealthy
   mutating func decideKeeping(_ pass: inout Pass) -> RuleResult {
     if acceptsUnhealthy(pass.context) {
       keeping.isEntitled = true

@@ -29,7 +29,7 @@ extension Group {
     }
   }
 
-  /// Adds the missing VIPs again once the pause is over. Docs/Design/Election.md#unavailable-addresses
+  /// Adds the missing VIPs again once the pause is over. Docs/Design/Election.md#rank-and-eligibility
   private mutating func decideRepairing(_ repairs: Repairs, _ pass: inout Pass) -> RuleResult {
     guard let retryAt = repairs.retryAt, pass.wait(for: .repair, until: retryAt) == .over else { return .settled }
     state.updateHolding { $0.repairs.retryAt = nil }
@@ -119,7 +119,7 @@ extension Group {
   }
 
   /// Decides whether an ineligible master hands the group over, keeps it or releases it.
-  /// Docs/Design/Election.md#moves-for-a-probe
+  /// Docs/Design/Election.md#rank-and-eligibility and Docs/Design/Election.md#moves-for-a-probe
   private mutating func decideLeaving(for ineligibility: Ineligibility, _ pass: inout Pass) -> RuleResult {
     if let successor = urgentSuccessor(pass.context) {
       // The successor's service is down too, so this node probes again before a move: its own service may recover as
@@ -202,7 +202,7 @@ extension Group {
   }
 
   /// Offers the group to a later primary, to a node that asks for it, or to one that serves clients better.
-  /// Docs/Design/Election.md#preemption
+  /// Docs/Design/Election.md#preemption and Docs/Design/Election.md#ride-through
   private mutating func decidePlannedMove(_ pass: inout Pass) -> RuleResult {
     if decideLaterPrimary(&pass) == .changed { return .changed }
     // Ranks never move a group that follows a primary database: a second primary is probably a stale one that has
@@ -273,7 +273,8 @@ extension Group {
     reachability(context).isBehind(reachability(of: node, context))
   }
 
-  /// Offers the group to a node that can serve more or is healthier, with or without `preempt`. Docs/Design/Election.md#unavailable-addresses
+  /// Offers the group to a node that can serve more or is healthier, with or without `preempt`.
+  /// Docs/Design/Election.md#unavailable-addresses and Docs/Design/Election.md#moves-for-a-probe
   private mutating func decideBetterSuccessor(_ pass: inout Pass) -> RuleResult {
     let own: Rank = ownRank(pass.context)
     guard own.lacking > 0 || own.missingBGPSessions > 0 || lostPoints(pass.context) > 0 else { return .settled }

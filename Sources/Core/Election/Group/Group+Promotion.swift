@@ -46,7 +46,7 @@ extension Group {
       if case .handedOverBy(_, let cause, _) = reason {
         cause.isForced && delivery.rideThrough.hasSeenStandIn(at: pass.now)
       } else { true }
-    if mayStandIn { delivery.rideThrough.noteTakeover(from: oldMaster, handovers, settings, peers, &pass) }
+    if mayStandIn { delivery.rideThrough.beginStandingIn(after: oldMaster, handovers, settings, peers, &pass) }
     handovers.notePromotion()
     let operation: UInt64 = acquire(&pass)
     delivery.rideThrough.notePromotion(because: reason, settings, &pass)

@@ -63,16 +63,16 @@ extension Node {
     guard settings.arbiter != nil, let end = lease.quorumEnds, end - turn.now <= voteTiming.arbiterReserve else {
       return
     }
+    let context: Context = context(at: turn.now)
     for index in groups.indices where groups[index].needsLease && groups[index].needsMajority {
-      claimArbiter(for: index, &turn)
+      claimArbiter(for: index, context, &turn)
     }
   }
 
   /// Asks for the arbiter's vote for a group that this node holds.
-  mutating func claimArbiter(for index: Int, _ turn: inout Turn) {
+  mutating func claimArbiter(for index: Int, _ context: Context, _ turn: inout Turn) {
     let term = groups[index].terms.current
     guard groups[index].voting.arbiterVote?.term != term else { return }
-    let context: Context = context(at: turn.now)
     groups[index].withPass(context, &turn.outbox) { $0.askArbiter(in: term, &$1) }
     recount(index, &turn)
   }

@@ -11,8 +11,8 @@ extension Node {
     turn.outbox.journal(.linkChanged(interface: interface, isUp: isUp))
     let concerned: [Int] = groups(on: interface)
     let delay: Duration = concerned.isEmpty ? .zero : settings.carrierDelay
-    if links.setCarrier(of: interface, isUp: isUp, delay: delay, leaseEnds: lease.runningEnd ?? turn.now, at: turn.now)
-    {
+    let leaseEnds: Instant = lease.runningEnd ?? turn.now
+    if links.setCarrier(of: interface, isUp: isUp, delay: delay, leaseEnds: leaseEnds, at: turn.now) == .changed {
       update(concerned, &turn) { $0.setLink(interface, isUp: isUp, &$1) }
     } else {
       update(concerned, &turn)

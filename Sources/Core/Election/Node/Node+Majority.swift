@@ -115,12 +115,13 @@ extension Node {
   private mutating func reviewActivations(_ turn: inout Turn) {
     guard counters.contains(.isUnsettled) else { return }
     let hearers = hearers
+    let context: Context = context(at: turn.now)
     for index in groups.indices where groups[index].settings.safety == .quorum {
       guard let new = groups[index].nextActivation else { continue }
       // A serving master needs a majority's grant before the quorum is enforced, so that it continues without a gap.
       let isServing = groups[index].needsLease && !groups[index].needsMajority
       if isServing, grantedUntil(groups[index].support(of: settings.here), hearers).map({ $0 <= turn.now }) ?? true {
-        if settings.majority > settings.nodes.count { claimArbiter(for: index, &turn) }
+        if settings.majority > settings.nodes.count { claimArbiter(for: index, context, &turn) }
         continue
       }
       update([index], &turn) { group, _ in group.voting.activation = new }

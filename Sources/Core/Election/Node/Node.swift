@@ -227,7 +227,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
     case .host(let news):
-      guard host.take(news), !schedule.isMute else { break }
+      guard host.note(news) == .changed, !schedule.isMute else { break }
       repeatSoon(at: turn.now)
       if let id = news.group, schedule.next != nil { update(id, &turn) { $1.tellPeers() } }
     case .serversProbed(let probed):

@@ -60,8 +60,8 @@ struct RideThrough: Hashable, Codable, Sendable {
 
   // MARK: As the successor
 
-  mutating func noteTakeover(
-    from oldMaster: Int?,
+  mutating func beginStandingIn(
+    after oldMaster: Int?,
     _ handovers: Handovers,
     _ settings: GroupSettings,
     _ peers: PeerTable,

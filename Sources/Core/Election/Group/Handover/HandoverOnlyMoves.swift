@@ -63,7 +63,7 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
   // MARK: Telling the operator
 
   /// Records the pending move. A short-lived one, as while agents start, is not journaled.
-  mutating func note(_ move: PendingMove?, of group: String, _ pass: inout Pass) {
+  mutating func review(_ move: PendingMove?, of group: String, _ pass: inout Pass) {
     pendingSince = move == nil ? nil : pendingSince ?? pass.now
     if let pendingSince, pass.wait(for: .pendingMove, until: pendingSince + Timing.vacancy) == .pending { return }
     guard move != pending else { return }

@@ -68,13 +68,13 @@ package struct PeerRecord: Hashable, Codable, Sendable {
     return record?.hearsClaim == true && answered.map { $0 >= claim } ?? false
   }
 
-  /// Records the times of a report from the peer. Returns whether the report differs from the last, or acknowledges a
-  /// revoked vote.
-  mutating func note(_ new: GroupRecord, said: Instant, answering: Instant, under fingerprint: UInt64?) -> Bool {
+  /// Records the times of a report from the peer. The report is a change if it differs from the last, or
+  /// acknowledges a revoked vote.
+  mutating func note(_ new: GroupRecord, said: Instant, answering: Instant, under fingerprint: UInt64?) -> RuleResult {
     (self.said, answered, spokenUnder) = (said, answering, fingerprint)
-    guard let revoked = revokedAt, answering >= revoked else { return reported != new }
+    guard let revoked = revokedAt, answering >= revoked else { return reported == new ? .settled : .changed }
     revokedAt = nil
-    return true
+    return .changed
   }
 
   /// Discards the peer's last report and everything derived from it.

@@ -66,19 +66,19 @@ struct HostLinks: Hashable, Codable, Sendable {
 
   func hasCarrier(_ interface: String) -> Bool { fading[interface] == nil && !faults.downLinks.contains(interface) }
 
-  /// Records a carrier change. Returns whether the change takes effect at once.
+  /// Records a carrier change. A loss that is still being ignored leaves the links as they were.
   ///
   /// - Parameters:
   ///   - delay: How long a loss of the carrier is ignored.
   ///   - leaseEnds: The end of the lease, or the current time if no lease is running.
   mutating func setCarrier(of interface: String, isUp: Bool, delay: Duration, leaseEnds: Instant, at now: Instant)
-    -> Bool
+    -> RuleResult
   {
     let end: Instant = grace(of: interface, until: now + delay, leaseEnds: leaseEnds)
     fading[interface] = isUp || end <= now ? nil : end
-    guard fading[interface] == nil else { return false }
+    guard fading[interface] == nil else { return .settled }
     if isUp { faults.downLinks.remove(interface) } else { faults.downLinks.insert(interface) }
-    return true
+    return .changed
   }
 
   /// Records whether this node's own addresses are usable. See `LocalAddressState.set` for the parameters.

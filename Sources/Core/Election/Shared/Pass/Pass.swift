@@ -1,13 +1,12 @@
-// The election has three kinds of function, and their names and signatures tell them apart.
+// The functions of a group and its parts follow one convention.
 //
-// A question takes a `Context` and changes nothing. The others take a `Pass`:
+// A question takes a `Context` and changes nothing. A function that sets timers or emits effects takes a `Pass`.
 //
-// - `note…` and `hear` store a fact, and conclude nothing from it.
-// - `review…` brings one part of a group up to date with the facts. It may set timers and emit effects, and it leaves
-//   the group in its state.
-// - `decide…` applies a rule that may change the group's state or its handover, and returns a `RuleResult`.
+// - `note…` and `hear` store a fact, with whatever follows from that fact alone.
+// - `review…` brings one part up to date with all facts, and leaves the group in its state.
+// - `decide…` applies a rule that may change the group's state, and returns a `RuleResult`.
 //
-// Any other verb names an action, such as `promote` or `release`.
+// Any other verb names an action, such as `promote` or `release`. The node uses `note…` and `review…` likewise.
 
 import Base
 
@@ -39,17 +38,4 @@ struct Pass {
     alarms.set(alarm, at: end)
     return .pending
   }
-}
-
-/// Whether the caller still has to wait, for a time or for an answer.
-enum Wait {
-  case pending
-  case over
-}
-
-enum RuleResult {
-  /// The rule has changed something that other rules read, so the group must be evaluated again.
-  case changed
-  /// The rule has changed nothing that needs another evaluation.
-  case settled
 }

@@ -37,17 +37,16 @@ package struct HostFacts: Hashable, Codable, Sendable {
   package private(set) var failedHooks: [WireID: HookSet] = [:]
   private(set) var providerStages: [WireID: ProviderStage] = [:]
 
-  /// Applies the change, and returns whether any fact is different afterwards.
-  mutating func take(_ news: HostNews) -> Bool {
+  mutating func note(_ news: HostNews) -> RuleResult {
     switch news {
-    case .keys(let new): return exchange(&keys, with: new) != new
-    case .fileRefused(let new): return exchange(&hasRefusedFile, with: new) != new
+    case .keys(let new): return Self.set(&keys, to: new)
+    case .fileRefused(let new): return Self.set(&hasRefusedFile, to: new)
     case .failedHooks(let group, let hooks):
       let former: HookSet = failedHooks[group] ?? .init()
       return setFailures(hooks.with(provider: former.hasProvider).with(programs: former.programs), of: group)
     case .programs(let group, let verdict):
       return setFailures(failedHooks[group, default: HookSet()].with(programs: verdict), of: group)
-    case .providerStage(let group, let new): return exchange(&providerStages[group], with: new) != new
+    case .providerStage(let group, let new): return Self.set(&providerStages[group], to: new)
     case .providerFails(let group, let fails):
       return setFailures(failedHooks[group, default: HookSet()].with(provider: fails), of: group)
     }
@@ -55,9 +54,13 @@ package struct HostFacts: Hashable, Codable, Sendable {
 
   mutating func note(lateness: Duration) { worstLateness = max(worstLateness, lateness) }
 
-  private mutating func setFailures(_ hooks: HookSet, of group: WireID) -> Bool {
+  private mutating func setFailures(_ hooks: HookSet, of group: WireID) -> RuleResult {
     let new: HookSet? = hooks.isEmpty ? nil : hooks
-    return exchange(&failedHooks[group], with: new) != new
+    return Self.set(&failedHooks[group], to: new)
+  }
+
+  private static func set<Fact: Equatable>(_ fact: inout Fact, to new: Fact) -> RuleResult {
+    exchange(&fact, with: new) == new ? .settled : .changed
   }
 
   func record(maintenanceEnd: Instant?) -> HostRecord? {
