@@ -25,6 +25,7 @@ struct RideThroughTests {
       workspace: workspace
     )
     defer { cluster.tearDown() }
+    defer { connections.end() }
     cluster.awaitReplication(of: connections)
     try body(cluster, connections)
     #expect(cluster.problems == [], "\(cluster.report)")

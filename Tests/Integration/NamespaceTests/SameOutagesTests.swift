@@ -10,8 +10,8 @@ import Testing
 @Suite("Outages on both hosts", .enabled(if: Privilege.isSufficient, "needs root or a user namespace"))
 struct SameOutagesTests {
   /// Waits until both hosts report so many outages that are over, with the same lengths and causes.
-  private func outages(_ count: Int, of pair: Cluster<DaemonPlan>, since start: Timestamp) throws -> [AvailabilityReport
-    .Outage]
+  private func outages(_ count: Int, of pair: Cluster<DaemonPlan>, since start: Timestamp)
+    throws -> [AvailabilityReport.Outage]
   {
     func reported(on host: Host) -> [AvailabilityReport.Outage] {
       let text: String = (try? pair.baton(host, "report", "--json", "--since", "\(start)").output) ?? ""

@@ -1,6 +1,8 @@
 // Summaries of the connections of a `Load`.
 
 import Base
+import Control
+import Testbed
 
 /// The result of the pattern `mixed`.
 package struct LoadOutcome: Sendable {
@@ -15,9 +17,11 @@ package struct LoadOutcome: Sendable {
   /// How many connections were reset, refused or closed early.
   var broken: Int { ends.count - finished - hung }
 
-  /// The first few failures, each with its kind of connection.
+  /// The first few failures, each with its kind of connection and its time as the daemons' logs show it.
   package var failures: [String] {
-    Array(ends.compactMap { end in end.failure.map { "failed: \(end.kind.rawValue): \($0)" } }.prefix(10))
+    ends.filter { $0.failure != nil }.prefix(10).map { end in
+      "failed at \(Timestamp.now + (end.time - MonotonicClock.now)): \(end.kind.rawValue): \(end.failure ?? "")"
+    }
   }
 
   /// Whether no client noticed anything.

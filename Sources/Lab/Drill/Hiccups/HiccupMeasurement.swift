@@ -105,6 +105,7 @@ package struct HiccupMeasurement: Sendable {
     narrate("hiccups: a \(hiccup.rawValue) of \(length.readable) under \(agent.name)")
     let (cluster, connections) = try Hiccup.loadedCluster(agent: agent, plan: plan, workspace: workspace)
     defer { cluster.tearDown() }
+    defer { connections.end() }
     cluster.awaitReplication(of: connections)
     let changes: Int = agent.stateChanges(on: cluster.beta)
     let processors = try ProcessorWatch(before: Precedence.hosts)

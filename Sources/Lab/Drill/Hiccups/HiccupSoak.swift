@@ -34,6 +34,7 @@ package struct HiccupSoak: Sendable {
       workspace: workspace
     )
     defer { cluster.tearDown() }
+    defer { connections.end() }
     // The ARP observer is stopped, because its log would grow for hours.
     _ = try cluster.finish()
     let changes: Int = agent.stateChanges(on: cluster.beta)

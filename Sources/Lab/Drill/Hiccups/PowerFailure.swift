@@ -48,6 +48,7 @@ struct PowerFailure {
       workspace: workspace
     )
     defer { cluster.tearDown() }
+    defer { connections.end() }
     cluster.awaitReplication(of: connections)
     let pinger = try Pinger(in: cluster.lab.clientNamespace)
     defer { _ = try? pinger.stop() }
