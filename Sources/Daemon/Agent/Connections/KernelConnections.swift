@@ -24,6 +24,7 @@ final class KernelConnections: ConnectionHost {
   /// Opened on first use and kept open, because closing a packet socket takes tens of milliseconds.
   private var listener: ConflictListener?
   private var sockets: SocketTable?
+  private let segments = SegmentWatch()
   private let translations = LocalTranslations()
   let exemption = TickleExemption()
   private var generator = KernelRandomness()
@@ -49,6 +50,7 @@ final class KernelConnections: ConnectionHost {
       let interfaces: [String] = settings.groups.flatMap(\.virtualAddresses).map(\.interface)
       translations.shared = (Set(interfaces), settings.node.boundAddresses)
       translations.stopWatching()
+      segments.stop()
     }
     facts = new
     let here = ListPeer(id: WireID(name: settings.node.name), bootID: new.bootID)
@@ -73,11 +75,18 @@ final class KernelConnections: ConnectionHost {
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]? {
     let followsMove: Bool = scope == .sockets || scope == .all
     if followsMove { node.awaitKernel(kernel) }
+    func listSockets() throws(SystemError) -> [LocalConnection] {
+      if sockets == nil { sockets = try SocketTable() }
+      return try sockets?.connections(of: addresses, withClients: followsMove, withHandshakes: scope == .draining) ?? []
+    }
     var found: [LocalConnection]
     do throws(SystemError) {
-      if sockets == nil { sockets = try SocketTable() }
-      found =
-        try sockets?.connections(of: addresses, withClients: followsMove, withHandshakes: scope == .draining) ?? []
+      if scope == .served {
+        found = try segments.connections(of: addresses, list: listSockets)
+      } else {
+        segments.stop()
+        found = try listSockets()
+      }
     } catch {
       // The netlink socket is reopened, because the rest of an interrupted dump would corrupt the next reply.
       sockets = nil
