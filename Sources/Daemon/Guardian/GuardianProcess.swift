@@ -94,8 +94,10 @@ package final class GuardianProcess {
   }
 
   private func run() -> Int32 {
+    var mayHaveSignals: Bool = true
     while true {
-      for command in signals.take() { handle(command == .stop ? .stop : .reload) }
+      // A signal that is not read now stays queued, and ends the next sleep at once.
+      for command in mayHaveSignals ? signals.take() : [] { handle(command == .stop ? .stop : .reload) }
       readMessages()
       // Only now: what the agent has said counts before the clock does.
       handle(.timer)
@@ -111,11 +113,12 @@ package final class GuardianProcess {
         Memory.releaseProgramText()
         isSettled = false
       }
-      sleep()
+      mayHaveSignals = sleep()
     }
   }
 
-  private func sleep() {
+  /// Waits for a signal, a message or the next deadline, and returns whether a signal may be queued.
+  private func sleep() -> Bool {
     var polls = [
       pollfd(fd: signals.descriptor, events: Int16(POLLIN), revents: 0),
       pollfd(fd: channel?.descriptor ?? -1, events: Int16(POLLIN), revents: 0),
@@ -126,7 +129,7 @@ package final class GuardianProcess {
       let rest = max(((deadline - BootClock.now).nanoseconds + 999_999) / 1_000_000, 0)
       milliseconds = milliseconds < 0 ? rest : min(rest, milliseconds)
     }
-    _ = poll(&polls, 2, Int32(clamping: milliseconds))
+    return poll(&polls, 2, Int32(clamping: milliseconds)) < 0 || polls[0].revents != 0
   }
 
   // MARK: Mail
