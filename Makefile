@@ -216,6 +216,12 @@ test-tutorial: $(if $(PACKAGE),,deb)
 	etc/dev/install-dependencies systemd
 	Tests/System/Tutorial/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb)
 
+## Follows Operating.md and Drill.md like the tutorial, each on hosts of its own.
+test-guides: $(if $(PACKAGE),,deb)
+	etc/dev/install-dependencies systemd
+	Tests/System/Tutorial/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) Docs/Guide/Operating.md
+	Tests/System/Tutorial/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) Docs/Guide/Drill.md
+
 ## Tries `baton apply` and `baton rotate-key` on three hosts with sshd, and counts lost requests.
 test-apply: $(if $(PACKAGE),,deb)
 	etc/dev/install-dependencies systemd

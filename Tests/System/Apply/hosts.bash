@@ -22,6 +22,16 @@ make_hosts() {
   for user in root admin; do lab_trust alpha "$user" beta gamma; done
 }
 
+# make_workstation FILE.deb USER: the host desk has the package, and its user reaches the three others.
+make_workstation() {
+  lab_host desk 192.0.2.2
+  lab_boot desk
+  cp "$1" "$LAB/desk/root/baton.deb"
+  lab_on desk dpkg --install /baton.deb >"$LAB/dpkg" 2>&1 || { cat "$LAB/dpkg"; return 1; }
+  [ "$2" = root ] || lab_on desk useradd --create-home "$2"
+  lab_trust desk "$2" alpha beta gamma
+}
+
 # describe [PROBE [VIP...]]: prints a configuration, with the witness unless $witness is "no". With a heartbeat every 500 ms, a busy
 # machine moves no group.
 describe() {

@@ -25,12 +25,7 @@ try_all() {
 
 # make_desk FILE.deb: a workstation with the package, whose user admin may use sudo on the nodes only.
 make_desk() {
-  lab_host desk 192.0.2.2
-  lab_boot desk
-  cp "$1" "$LAB/desk/root/baton.deb"
-  lab_on desk dpkg --install /baton.deb >"$LAB/dpkg" 2>&1 || { cat "$LAB/dpkg"; return 1; }
-  lab_on desk useradd --create-home admin
-  lab_trust desk admin alpha beta gamma
+  make_workstation "$1" admin
   lab_on alpha baton keygen >/dev/null
 }
 

@@ -1,6 +1,8 @@
-"""Carries out the tutorial's steps in the lab that Tests/System/Tutorial/run has opened.
+"""Carries out a guide's steps in the lab that Tests/System/Tutorial/run has opened.
 
 usage: follow.py PAGE VIP
+
+A page that does not run `baton init` begins with the pair that the tutorial's first section sets up.
 """
 
 import os
@@ -15,9 +17,11 @@ from pathlib import Path
 from page import Command, Edit, PageError, Power, Step, matches, steps
 
 PATIENCE_SECONDS: int = 15
+TUTORIAL = Path("Docs/Guide/Tutorial.md")
 LAB_ID: str = os.environ["LAB_ID"]
 # Runs a program, or a function of the lab.
 IN_LAB: list[str] = ["bash", "-ec", '. etc/dev/lab/systemd-lab; TERM=dumb; "$@"', "lab"]
+MASTER = re.compile(r"^(?:web moved from \w+ to |web  +|web: master |(?=\w+ has been master))(\w+)", re.MULTILINE)
 CLIENT: str = """import http.client, sys
 sys.tracebacklimit = 0
 connection = http.client.HTTPConnection(sys.argv[1], timeout=2)
@@ -62,7 +66,7 @@ def carry_out(step: Step) -> None:
     match step:
         case Command(host, text):
             print(f"\n{host}# {text}")
-            if text.startswith(("baton status", "baton why")):
+            if text.startswith(("baton status", "baton why", "baton report")):
                 eventually(partial(type_command, step))
             else:
                 type_command(step)
@@ -87,7 +91,7 @@ def carry_out(step: Step) -> None:
 def check_client(vip: str, step: Step) -> None:
     """The VIP must answer, and from the master if the step's output names one. Each nginx serves its host's name."""
     printed: str = step.output if isinstance(step, Command) else ""
-    masters: list[str] = re.findall(r"^(?:web +|web: master |(?=\w+ has been master))(\w+)", printed, re.MULTILINE)
+    masters: list[str] = MASTER.findall(printed)
     wanted: list[str] = masters or ["alpha", "beta"]
     client: list[str] = ["ip", "netns", "exec", f"{LAB_ID}-client", sys.executable, "-c", CLIENT, vip]
     result = subprocess.run(client, check=False, capture_output=True, text=True)
@@ -97,16 +101,24 @@ def check_client(vip: str, step: Step) -> None:
     print(f"[{answer} answers the client]")
 
 
-def follow(page: str, vip: str) -> None:
+def follow(page: Path, vip: str) -> None:
+    text: str = page.read_text()
+    own: list[tuple[int, Step]] = list(steps(text))
+    if not own:
+        raise PageError("the page has no step, so nothing was tested")
+    plan: list[tuple[str, Step]] = [(f"line {line}", step) for line, step in own]
+    if "# baton init" not in text:
+        set_up: str = "\n## ".join(TUTORIAL.read_text().split("\n## ")[:2])
+        plan[:0] = [(f"line {line} of {TUTORIAL}", step) for line, step in steps(set_up)]
     is_started: bool = False
-    for line, step in list(steps(page)):
+    for place, step in plan:
         is_started |= isinstance(step, Command) and step.text.startswith("baton apply")
         try:
             carry_out(step)
             if is_started:
                 eventually(partial(check_client, vip, step))
         except PageError as error:
-            raise PageError(f"line {line}: {error}") from error
+            raise PageError(f"{place}: {error}") from error
     if not is_started:
         raise PageError("no step runs `baton apply`, so nothing was tested")
 
@@ -114,6 +126,6 @@ def follow(page: str, vip: str) -> None:
 if __name__ == "__main__":
     sys.stdout.reconfigure(line_buffering=True)
     try:
-        follow(Path(sys.argv[1]).read_text(), sys.argv[2])
+        follow(Path(sys.argv[1]), sys.argv[2])
     except PageError as error:
         sys.exit(f"FAIL {sys.argv[1]}: {error}")

@@ -1,8 +1,10 @@
-"""Reads the steps of the tutorial, and compares outputs with the printed ones.
+"""Reads the steps of a guide, and compares outputs with the printed ones.
 
 - A `console` block has commands behind `HOST# `, each followed by its output. A line `…` stands for any lines, or none.
+  A command must succeed, so one that should fail is followed by `; echo $?`.
 - A `diff` block edits a file. The sentence before it has the form "On HOST, ... `PATH`:".
 - "**Cut HOST's power**" and "**Switch HOST on**" are steps too.
+- An `sh` block has commands that the test hosts cannot run. It is no step, and shows no output.
 
 Any other code block or bold text is an error, so that no step is skipped unnoticed.
 """
@@ -14,7 +16,7 @@ from dataclasses import dataclass
 STEP = re.compile(r"^```(?P<language>\w*)\n(?P<block>.*?)^```$|\*\*(?P<bold>.*?)\*\*|^ {4}", re.MULTILINE | re.DOTALL)
 VARYING: dict[str, str] = {
     r"\d{4}-\d\d-\d\dT[\d:.]+Z": "<time>",
-    r"\b\d+(\.\d+)? (µs|ms|s)\b( so far)?": "<duration>",
+    r"\b(\d+ min )?\d+(\.\d+)? (µs|ms|s|min)\b( so far)?": "<duration>",
     r"(?<=term )\d+|\d+(?= liveness checks)": "<count>",
 }
 
@@ -61,7 +63,7 @@ def steps(page: str) -> Iterator[tuple[int, Step]]:
             yield line, Edit(place[1], place[2], old, new)
         elif power := re.fullmatch(r"Cut (\w+)'s power|Switch (\w+) on", found["bold"] or ""):
             yield line, Power(power[1] or power[2], is_on=bool(power[2]))
-        else:
+        elif found["language"] != "sh":
             raise PageError(f"line {line} is no known kind of step; {__file__} lists them")
 
 
