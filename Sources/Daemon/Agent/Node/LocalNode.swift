@@ -37,8 +37,8 @@ final class LocalNode {
 
   /// Starts the node with the host's initial links and addresses. `opened` is nil for a witness.
   func start(on opened: OpenedHost?) {
-    if let memory = opened?.guardian.program.memory, FlightRecorder.supports(driver.settings) {
-      driver.recorder = FlightRecorder(descriptor: memory, groups: driver.settings.groups.count, on: driver.eventLoop)
+    if let memory = opened?.guardian.program.memory {
+      driver.recorder = FlightRecorder(descriptor: memory, settings: driver.settings, on: driver.eventLoop)
       FlightLog.warmUp()
     }
     effects.transport.listen(driver)
@@ -72,7 +72,6 @@ final class LocalNode {
     host?.healthPorts.configure(new.ports)
     if let loss = host?.lease.reconfigure(new.guarded, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     effects.reconfigure(settings, keys)
-    if !FlightRecorder.supports(settings) { driver.recorder = nil }
     driver.handleTogether([.host(.keys(keys.tags)), .reconfigure(settings, fingerprint: new.fingerprint)])
     for part in host?.parts ?? [] { part.didConfigure(settings, for: driver) }
     host?.network.readTables(for: driver)

@@ -34,10 +34,9 @@ package final class FlightMemory {
 
   private static let mark: UInt64 = 0x4241_544f_4e46_0001
   private static let page = 4096
-  /// Checkpoints stand behind the logs. What is not written takes no memory.
+  /// The room for each log, and for each checkpoint behind the logs. What is not written takes no memory.
+  static let logRoom: Int = 64 << 20
   private static let checkpointRoom = 64 << 20
-  /// What every turn leaves free, for the random numbers that it draws.
-  private static let slack = 4096
 
   let descriptor: Int32
   private let logSize: Int
@@ -50,7 +49,7 @@ package final class FlightMemory {
   /// - Parameters:
   ///   - logSize: How large each log may get, in bytes, a multiple of the page.
   ///   - wallClock: What to add to the node's clock for the wall clock, in nanoseconds.
-  init?(descriptor: Int32, logSize: Int, wallClock: Int64) {
+  init?(descriptor: Int32, logSize: Int = logRoom, wallClock: Int64) {
     let mapped = Self.page + 2 * logSize
     guard ftruncate(descriptor, 0) == 0, ftruncate(descriptor, off_t(mapped + 2 * Self.checkpointRoom)) == 0,
       let base = mmap(nil, mapped, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor, 0), base != MAP_FAILED
@@ -65,8 +64,11 @@ package final class FlightMemory {
 
   private static func part(_ number: UInt64) -> Int { Int(number % 2) }
 
-  /// How far the present log has been written.
-  var mark: Mark { Mark(number: number, length: Int(header.pointee.logs[Self.part(number)])) }
+  /// How far the present log has been written; nil until a part begins.
+  var mark: Mark? {
+    let part: Int = Self.part(number)
+    return header.pointee.numbers[part] == 0 ? nil : Mark(number: number, length: Int(header.pointee.logs[part]))
+  }
 
   /// Begins the next part.
   ///
@@ -84,22 +86,18 @@ package final class FlightMemory {
   /// Says that a checkpoint has been written.
   func confirm(_ place: CheckpointPlace, length: Int) { header.pointee.checkpoints[place.part] = UInt64(length) }
 
-  /// Adds what the node is about to take; false when the log is full.
-  func append(turn bytes: [UInt8]) -> Bool { append(bytes, leaving: Self.slack) }
+  /// Drops both parts after entries were lost, because a log with a gap would replay to other decisions.
+  func discard() { header.pointee.numbers = InlineArray(repeating: 0) }
 
-  /// Adds what the node has drawn in that turn.
-  func append(drawn bytes: [UInt8]) { _ = append(bytes, leaving: 0) }
-
-  private func append(_ bytes: [UInt8], leaving slack: Int) -> Bool {
+  /// Adds entries to the present log, if there is one. Discards everything if they do not fit.
+  func append(_ bytes: [UInt8]) {
     let part = Self.part(number)
-    let offset = Int(header.pointee.logs[part])
-    guard number > 0, offset + bytes.count + slack <= logSize else { return false }
+    guard let offset: Int = mark?.length, offset + bytes.count <= logSize else { return discard() }
     bytes.withUnsafeBytes { source in
       if let start = source.baseAddress { memcpy(logs + part * logSize + offset, start, source.count) }
     }
     // Last, so that what counts is whole.
     header.pointee.logs[part] = UInt64(offset + bytes.count)
-    return true
   }
 
   /// Says that nothing is to be found here any more. The file stays as long as it is: the heartbeat loop may write on,

@@ -1,4 +1,8 @@
-// Records each input of the node before the node handles it (Docs/Design/Architecture.md).
+// Records each input of the node (Docs/Design/Architecture.md).
+//
+// An input is written before the node handles it, so that one which kills the agent is in the recording. Encoding a
+// reload, or the inputs of a large configuration, could cost the lease, though. Those wait in a backlog for another
+// thread, and later inputs wait behind them. If the agent dies meanwhile, its recording ends where the backlog began.
 
 import Base
 import Control
@@ -10,21 +14,62 @@ import System
 
 /// Writes down what a node takes and draws. Used on the heartbeat loop only.
 package final class FlightRecorder {
+  private enum Entry: Sendable {
+    /// The beginning of the next part, with the node for its checkpoint.
+    indirect case part(Node)
+    case turn([Input], at: Instant)
+    case drawn([UInt64])
+
+    var isPart: Bool { if case .part = self { true } else { false } }
+
+    func bytes(in log: inout FlightLog) -> [UInt8] {
+      switch self {
+      case .part: []
+      case .turn(let inputs, let time): log.bytes(for: inputs, at: time)
+      case .drawn(let numbers): FlightLog.bytes(drawn: numbers)
+      }
+    }
+  }
+
   private let memory: FlightMemory
   private let eventLoop: any EventLoop
   private let inBackground: Background
+  /// The state of the encoder after the last entry in the memory.
   private var log = FlightLog()
+  /// The entries that are not in the memory yet, including those that a thread is encoding.
+  private var backlog: [Entry] = []
+  private var isLarge: Bool
   private var isWritingCheckpoint = false
   private var nextCheckpoint = Instant(nanoseconds: 0)
+  private var checkpointSize: Int = 0
 
   /// Whether there is a thread for it.
   package typealias Background = (@escaping @Sendable () -> Void) -> Bool
 
-  /// Whether a node is small enough to be recorded. A checkpoint of thousands of groups takes another thread for
-  /// seconds, which they need themselves, and to write down a reload with thousands of entries takes the time of the
-  /// lease.
-  package static func supports(_ settings: ClusterSettings) -> Bool {
-    settings.groups.count <= 200 && settings.groups.map(entries).reduce(0, +) <= 2000
+  /// How often a checkpoint may be made.
+  private static let pause: Duration = .seconds(10)
+  /// How long the backlog collects entries, so that few threads are started.
+  private static let delay: TimeAmount = .milliseconds(250)
+
+  /// - Parameters:
+  ///   - descriptor: The memory that outlives the agent.
+  ///   - settings: The configuration with which the node starts.
+  ///   - inBackground: Has something done by another thread, since it takes long.
+  package init?(
+    descriptor: Int32,
+    settings: ClusterSettings,
+    on eventLoop: any EventLoop,
+    inBackground: @escaping Background = { SideThread.start($0) }
+  ) {
+    let wallClock = Timestamp.now.instant.nanoseconds - BootClock.now.nanoseconds
+    guard let memory = FlightMemory(descriptor: descriptor, wallClock: wallClock) else { return nil }
+    (self.memory, self.eventLoop, self.inBackground) = (memory, eventLoop, inBackground)
+    isLarge = Self.isLarge(settings)
+  }
+
+  /// Whether one event, such as a removed interface, may cause more inputs than the heartbeat loop has time to encode.
+  static func isLarge(_ settings: ClusterSettings) -> Bool {
+    settings.groups.count > 200 || settings.groups.map(entries).reduce(0, +) > 2000
   }
 
   private static func entries(of group: GroupSettings) -> Int {
@@ -33,55 +78,83 @@ package final class FlightRecorder {
     return group.virtualAddresses.count + routing + group.services.count + servers + group.allProbes.count
   }
 
-  /// How often a checkpoint may be made.
-  private static let pause: Duration = .seconds(10)
-
-  /// - Parameters:
-  ///   - descriptor: The memory that outlives the agent.
-  ///   - groups: How many the node has. The more it has, the more there is to write.
-  ///   - inBackground: Has something done by another thread, since it takes long.
-  package init?(
-    descriptor: Int32,
-    groups: Int,
-    on eventLoop: any EventLoop,
-    inBackground: @escaping Background = { SideThread.start($0) }
-  ) {
-    self.inBackground = inBackground
-    let wallClock = Timestamp.now.instant.nanoseconds - BootClock.now.nanoseconds
-    let logSize = (256 + groups * 4) << 10
-    guard let memory = FlightMemory(descriptor: descriptor, logSize: logSize, wallClock: wallClock) else { return nil }
-    (self.memory, self.eventLoop) = (memory, eventLoop)
-  }
-
   /// Writes down what the node is about to take.
   ///
   /// - Parameter node: How it stands. Only a checkpoint needs that.
   package func note(_ inputs: [Input], at now: Instant, before node: @autoclosure () -> Node) {
-    if memory.append(turn: log.bytes(for: inputs, at: now)) { return }
-    // The log is full. It goes on when there may be another checkpoint.
-    guard !isWritingCheckpoint, now >= nextCheckpoint else { return }
-    nextCheckpoint = now + Self.pause
-    let place = memory.begin()
-    log = FlightLog()
-    _ = memory.append(turn: log.bytes(for: inputs, at: now))
-    write(node(), to: place)
+    if isPartComplete, !isWritingCheckpoint, now >= nextCheckpoint {
+      (isWritingCheckpoint, nextCheckpoint) = (true, now + Self.pause)
+      add(.part(node()), isSlow: false)
+    }
+    var isReload: Bool = false
+    for case .reconfigure(let settings, _) in inputs { (isReload, isLarge) = (true, Self.isLarge(settings)) }
+    add(.turn(inputs, at: now), isSlow: isReload || isLarge)
   }
 
   /// Writes down what the node has drawn.
   package func note(drawn numbers: [UInt64]) {
-    if !numbers.isEmpty { memory.append(drawn: FlightLog.bytes(drawn: numbers)) }
+    if !numbers.isEmpty { add(.drawn(numbers), isSlow: false) }
   }
 
-  private func write(_ node: Node, to place: CheckpointPlace) {
-    isWritingCheckpoint = true
+  /// Whether the next part should begin. A larger checkpoint costs more, so it has to last for a longer log.
+  private var isPartComplete: Bool {
+    memory.mark.map { $0.length >= min((256 << 10) + 4 * checkpointSize, FlightMemory.logRoom / 2) } ?? true
+  }
+
+  private func add(_ entry: Entry, isSlow: Bool) {
+    if isSlow || !backlog.isEmpty {
+      if backlog.isEmpty { scheduleBacklog() }
+      backlog.append(entry)
+    } else if case .part(let node) = entry {
+      beginPart(with: node)
+    } else {
+      memory.append(entry.bytes(in: &log))
+    }
+  }
+
+  private func scheduleBacklog() {
+    let bound = NIOLoopBound(self, eventLoop: eventLoop)
+    eventLoop.scheduleTask(in: Self.delay) { bound.value.encodeBacklog() }
+  }
+
+  /// Has another thread encode the backlog, up to the end of the part.
+  private func encodeBacklog() {
+    if case .part(let node)? = backlog.first {
+      backlog.removeFirst()
+      beginPart(with: node)
+    }
+    let batch = Array(backlog.prefix { !$0.isPart })
+    let (bound, count) = (NIOLoopBound(self, eventLoop: eventLoop), batch.count)
+    let isStarted = inBackground { [log] in
+      var log: FlightLog = log
+      let bytes: [UInt8] = batch.flatMap { $0.bytes(in: &log) }
+      bound.eventLoop.execute { [log] in
+        bound.value.log = log
+        bound.value.memory.append(bytes)
+        bound.value.removeFromBacklog(count)
+      }
+    }
+    guard !isStarted else { return }
+    memory.discard()
+    removeFromBacklog(count)
+  }
+
+  private func removeFromBacklog(_ count: Int) {
+    backlog.removeFirst(count)
+    if !backlog.isEmpty { scheduleBacklog() }
+  }
+
+  private func beginPart(with node: Node) {
+    let place: CheckpointPlace = memory.begin()
+    log = FlightLog()
     let bound = NIOLoopBound(self, eventLoop: eventLoop)
     let isStarted = inBackground {
       let bytes = (try? StateCoding.encode(node)) ?? []
-      let isWritten = !bytes.isEmpty && place.write(bytes)
+      let (isWritten, size) = (!bytes.isEmpty && place.write(bytes), bytes.count)
       bound.eventLoop.execute {
         let recorder: FlightRecorder = bound.value
-        recorder.isWritingCheckpoint = false
-        if isWritten { recorder.memory.confirm(place, length: bytes.count) }
+        (recorder.isWritingCheckpoint, recorder.checkpointSize) = (false, size)
+        if isWritten { recorder.memory.confirm(place, length: size) }
       }
     }
     if !isStarted { isWritingCheckpoint = false }
@@ -89,10 +162,12 @@ package final class FlightRecorder {
 
   /// Hands over the last minutes, up to how the node stands now, on some thread.
   package func capture(_ node: Node, _ completion: @escaping @Sendable (FlightRecording?) -> Void) {
-    let (descriptor, mark) = (memory.descriptor, memory.mark)
-    let isStarted = inBackground {
-      var flight = FlightMemory.flight(in: descriptor, upTo: mark)
-      flight?.end = (try? StateCoding.encode(node)) ?? []
+    guard let mark = memory.mark else { return completion(nil) }
+    let isStarted = inBackground { [descriptor = memory.descriptor, log, backlog] in
+      guard var flight = FlightMemory.flight(in: descriptor, upTo: mark) else { return completion(nil) }
+      var log: FlightLog = log
+      flight.segments[flight.segments.count - 1].log += backlog.flatMap { $0.bytes(in: &log) }
+      flight.end = (try? StateCoding.encode(node)) ?? []
       completion(flight)
     }
     if !isStarted { completion(nil) }
