@@ -159,6 +159,27 @@ struct BalancingServiceTests {
     return ServiceCounters(traffic, total: TrafficCounters(), servers: [server])
   }
 
+  @Test func `the timer follows a drain through a reload, and the slow start after it`() throws {
+    var slow = settings(servers: 2)
+    slow.groups[0].services[0].slowStart = .seconds(10)
+    let start = Instant(nanoseconds: 0)
+    var groups = BalancedGroups()
+    func weight(after seconds: Int) -> UInt16? {
+      _ = groups.advance(to: start + .seconds(seconds))
+      return groups.table(at: start + .seconds(seconds)).first?.services.first?.servers.first?.weight
+    }
+    _ = groups.configure(slow, at: start)
+    let full = try #require(weight(after: 0))
+    _ = groups.change(ServiceName(group: "web", service: "http")) {
+      $0.drainServer(server(1).endpoint, for: .seconds(5), at: start)
+    }
+    #expect(groups.isDraining && weight(after: 1) == 0)
+    _ = groups.configure(slow, at: start + .seconds(2))
+    let weights = [4, 5, 10, 15].compactMap(weight)
+    #expect(weights == weights.sorted() && Set(weights).count == 4 && weights.last == full, "\(weights)")
+    #expect(!groups.isDraining)
+  }
+
   @Test func `a drain outlives the agent, unless its time was up`() {
     let memories = [1, 2].map { number in
       DrainedServer(

@@ -21,9 +21,11 @@ struct BalancedGroups: Sendable {
 
   private(set) var groups: [Group] = []
   private var places: [ServiceName: (group: Int, service: Int)] = [:]
+  /// The services with a drain or a slow start. The timer visits only these, since there may be thousands of others.
+  private var busy: Set<ServiceName> = []
 
   var isEmpty: Bool { groups.isEmpty }
-  var isDraining: Bool { groups.contains { $0.services.contains(where: \.isDraining) } }
+  var isDraining: Bool { busy.contains { service($0)?.isDraining == true } }
   var names: [ServiceName] {
     groups.flatMap { group in
       group.services.map { ServiceName(group: group.settings.name, service: $0.specification.name) }
@@ -57,10 +59,12 @@ struct BalancedGroups: Sendable {
       }
       return Group(settings: group, services: services)
     }
-    places = [:]
+    (places, busy) = ([:], [])
     for (index, group) in groups.enumerated() {
       for (position, service) in group.services.enumerated() {
-        places[ServiceName(group: group.settings.name, service: service.specification.name)] = (index, position)
+        let name = ServiceName(group: group.settings.name, service: service.specification.name)
+        places[name] = (index, position)
+        if service.isBusy { busy.insert(name) }
       }
     }
     return events
@@ -71,6 +75,10 @@ struct BalancedGroups: Sendable {
     guard let place = places[name] else { return [] }
     let events = change(&groups[place.group].services[place.service])
     if !events.isEmpty { groups[place.group].table = nil }
+    // A drain or a slow start begins with an event, but may end without one.
+    if !events.isEmpty || busy.contains(name) {
+      if groups[place.group].services[place.service].isBusy { busy.insert(name) } else { busy.remove(name) }
+    }
     return events.map { ServiceEvent(name: name, change: $0) }
   }
 
@@ -87,17 +95,18 @@ struct BalancedGroups: Sendable {
 
   /// Advances the timers of all services, and returns the resulting events.
   mutating func advance(to now: Instant) -> [ServiceEvent] {
-    // Most services have no timer pending, and there may be thousands.
-    guard groups.contains(where: { $0.services.contains(where: \.isWaiting) }) else { return [] }
-    return names.flatMap { name in change(name) { $0.advance(to: now) } }
+    let waiting: [ServiceName] = busy.filter { service($0)?.isWaiting == true }.sorted {
+      $0.description < $1.description
+    }
+    return waiting.flatMap { name in change(name) { $0.advance(to: now) } }
   }
 
   /// Returns the desired IPVS table of each group.
   mutating func table(at now: Instant) -> [GroupServices] {
     groups.indices.map { index in
+      if let table = groups[index].table { return table }
       let group = groups[index]
       let isGrowing = group.services.contains(where: \.isGrowing)
-      if let table = group.table, !isGrowing { return table }
       let table = GroupServices(
         addresses: group.settings.virtualAddresses,
         services: group.services.flatMap { $0.services(at: now) },
@@ -109,4 +118,8 @@ struct BalancedGroups: Sendable {
       return table
     }
   }
+}
+
+extension Balancer {
+  fileprivate var isBusy: Bool { isGrowing || servers.contains { $0.drain != nil } }
 }

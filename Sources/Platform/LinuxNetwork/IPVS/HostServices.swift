@@ -37,11 +37,7 @@ struct HostServices: ~Copyable, Sendable {
   private var news: [RoutingNews] = []
   private var sync = HostSync()
   private var table: ServiceTable
-  /// Which service's servers are looked at next.
-  private var next = 0
-
-  /// Of how many services the servers are looked at in one go. Each takes the kernel two answers.
-  private static let servicesAtOnce = 50
+  private var reviews = ServiceReview()
 
   init() throws(Errno) { table = try ServiceTable() }
 
@@ -89,23 +85,15 @@ struct HostServices: ~Copyable, Sendable {
     groups.indices.filter { groups[$0].isOnStandby || groups[$0].addresses.contains(where: isHeld) }
   }
 
-  /// Reverts outside changes and retries refused ones. Checks every service, and the real servers of a few in turn.
+  /// Reverts the outside changes that the next review finds, and retries refused changes.
   mutating func review() {
     sync.settle(over: &table)
     guard !wanted.isEmpty else { return }
-    let turn = (0..<min(Self.servicesAtOnce, wanted.count)).map { wanted[(next + $0) % wanted.count].traffic }
-    next = (next + turn.count) % wanted.count
-    let former = installed
     // If the read fails, assume that nothing has changed.
-    if !installed.isEmpty { try? read(Set(installed.keys), servers: Set(turn)) }
-    // So all is still as it was when it was right.
-    guard installed != former || !faults.isEmpty else { return }
-    let changed = former.filter { traffic, known in
-      guard let found = installed[traffic] else { return true }
-      return !ServicePlan.changes(from: [found], to: [known.service]).isEmpty
-    }
+    let changed: Set<ServiceTraffic> = (try? reviews.update(&installed, among: wanted, from: &table)) ?? []
+    guard !changed.isEmpty || !faults.isEmpty else { return }
     settle()
-    for traffic in changed.keys where installed[traffic] != nil && faults[traffic] == nil {
+    for traffic in changed where installed[traffic] != nil && faults[traffic] == nil {
       news.append(.restored(.service(traffic)))
     }
   }
@@ -148,7 +136,7 @@ struct HostServices: ~Copyable, Sendable {
     for _ in 0..<Self.attempts {
       failures = carryOut(ServicePlan.changes(from: Array(installed.values), to: wanted), for: wanted)
       // Something else may be there than was thought, such as what an earlier incarnation has left.
-      guard !failures.isEmpty, (try? read(Set(failures.keys), servers: Set(failures.keys))) != nil else { break }
+      guard !failures.isEmpty, (try? read(Set(failures.keys))) != nil else { break }
     }
     note(failures, of: wanted)
   }
@@ -191,18 +179,14 @@ struct HostServices: ~Copyable, Sendable {
     }
   }
 
-  /// Reads what the kernel has of some services.
-  ///
-  /// - Parameter servers: Those whose servers are read as well. Of the others, they are taken for what they were.
-  private mutating func read(_ services: Set<ServiceTraffic>, servers: Set<ServiceTraffic>) throws(Errno) {
+  /// Reads what the kernel has of some services, with their servers.
+  private mutating func read(_ services: Set<ServiceTraffic>) throws(Errno) {
     var missing = services
     for found in try table.services() {
       var service = found.installed
       let traffic = service.service.traffic
       guard missing.remove(traffic) != nil else { continue }
-      service.service.servers =
-        servers.contains(traffic)
-        ? try table.servers(of: traffic).map(\.server) : installed[traffic]?.service.servers ?? []
+      service.service.servers = try table.servers(of: traffic).map(\.server)
       installed[traffic] = service
     }
     for traffic in missing { installed[traffic] = nil }

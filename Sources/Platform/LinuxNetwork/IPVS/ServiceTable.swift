@@ -8,7 +8,7 @@ import Glibc
 import System
 
 /// The virtual services of a network namespace.
-struct ServiceTable: ~Copyable, Sendable {
+struct ServiceTable: ~Copyable, Sendable, ReviewedTable {
   private var socket: NetlinkSocket
   /// The number by which the kernel knows IPVS; 0 before it was asked.
   private var family: Int32 = 0
@@ -68,6 +68,15 @@ struct ServiceTable: ~Copyable, Sendable {
   mutating func servers(of traffic: ServiceTraffic) throws(Errno) -> [ServerMessage] {
     let service = attribute(IPVS_CMD_ATTR_SERVICE, ServiceRequest.identity(traffic))
     return try dump(IPVS_CMD_GET_DEST, service) { ServerMessage($0, of: traffic.family) }
+  }
+
+  mutating func installedServices() throws(Errno) -> [InstalledService] { try services().map(\.installed) }
+
+  mutating func installedServers(of services: [ServiceTraffic]) throws(Errno) -> [[RealServer]] {
+    try findFamily()
+    var found: [[RealServer]] = []
+    for traffic in services { found.append(try servers(of: traffic).map(\.server)) }
+    return found
   }
 
   private mutating func dump<Element>(
