@@ -96,9 +96,11 @@ package final class FlightRecorder {
     if !numbers.isEmpty { add(.drawn(numbers), isSlow: false) }
   }
 
-  /// Whether the next part should begin. A larger checkpoint costs more, so it has to last for a longer log.
+  /// Whether the next part should begin. The checkpoint of a thousand groups is expensive, so a large
+  /// configuration spends memory on a longer log to make fewer of them.
   private var isPartComplete: Bool {
-    memory.mark.map { $0.length >= min((256 << 10) + 4 * checkpointSize, FlightMemory.logRoom / 2) } ?? true
+    guard let length: Int = memory.mark?.length else { return true }
+    return length >= min((256 << 10) + (isLarge ? 16 : 4) * checkpointSize, FlightMemory.logRoom / 2)
   }
 
   private func add(_ entry: Entry, isSlow: Bool) {
