@@ -105,12 +105,12 @@ struct FlightRecorderTests {
 
   @Test func `a recording across a large reload is kept, and replays`() throws {
     let recorded = RecordedStage()
-    recorded.reload(groups: 201)
+    recorded.reload(groups: 200)
     recorded.stage.driver.handle(.link(interface: "eth1", isUp: true))
     recorded.pass(milliseconds: 250)
     recorded.runThreads()
     recorded.stage.driver.handle(.link(interface: "eth2", isUp: true))
-    #expect(try recorded.captured().story() == (["201 groups", "eth1", "eth2"], true))
+    #expect(try recorded.captured().story() == (["200 groups", "eth1", "eth2"], true))
   }
 
   @Test func `an agent that dies before a reload is encoded leaves what came before it`() throws {

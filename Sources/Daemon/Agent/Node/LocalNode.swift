@@ -37,7 +37,7 @@ final class LocalNode {
 
   /// Starts the node with the host's initial links and addresses. `opened` is nil for a witness.
   func start(on opened: OpenedHost?) {
-    if let memory = opened?.guardian.program.memory {
+    if let memory = opened?.guardian.program.memory, FlightRecorder.supports(driver.settings) {
       driver.recorder = FlightRecorder(descriptor: memory, settings: driver.settings, on: driver.eventLoop)
       FlightLog.warmUp()
     }
@@ -72,6 +72,7 @@ final class LocalNode {
     host?.healthPorts.configure(new.ports)
     if let loss = host?.lease.reconfigure(new.guarded, until: driver.leaseEnds) { driver.handle(.leaseLost(loss)) }
     effects.reconfigure(settings, keys)
+    if !FlightRecorder.supports(settings) { driver.recorder = nil }
     driver.handleTogether([.host(.keys(keys.tags)), .reconfigure(settings, fingerprint: new.fingerprint)])
     for part in host?.parts ?? [] { part.didConfigure(settings, for: driver) }
     host?.network.readTables(for: driver)

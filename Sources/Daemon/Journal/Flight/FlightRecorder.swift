@@ -67,9 +67,13 @@ package final class FlightRecorder {
     isLarge = Self.isLarge(settings)
   }
 
+  /// Whether a node has few enough groups to be recorded. A checkpoint of thousands takes another thread for seconds,
+  /// which a host with few processors needs for their election.
+  package static func supports(_ settings: ClusterSettings) -> Bool { settings.groups.count <= 200 }
+
   /// Whether one event, such as a removed interface, may cause more inputs than the heartbeat loop has time to encode.
   static func isLarge(_ settings: ClusterSettings) -> Bool {
-    settings.groups.count > 200 || settings.groups.map(entries).reduce(0, +) > 2000
+    settings.groups.map(entries).reduce(0, +) > 2000
   }
 
   private static func entries(of group: GroupSettings) -> Int {
@@ -96,8 +100,8 @@ package final class FlightRecorder {
     if !numbers.isEmpty { add(.drawn(numbers), isSlow: false) }
   }
 
-  /// Whether the next part should begin. The checkpoint of a thousand groups is expensive, so a large
-  /// configuration spends memory on a longer log to make fewer of them.
+  /// Whether the next part should begin. The checkpoint of a large configuration is expensive, so it spends
+  /// memory on a longer log to make fewer of them.
   private var isPartComplete: Bool {
     guard let length: Int = memory.mark?.length else { return true }
     return length >= min((256 << 10) + (isLarge ? 16 : 4) * checkpointSize, FlightMemory.logRoom / 2)
