@@ -9,7 +9,8 @@ import Testing
 
 @testable import Agent
 
-@Suite("Listing the sockets of idle VIPs", .enabled(if: geteuid() == 0, "needs root"))
+// The tests run one at a time, because a process that another test starts keeps copies of the sockets for a moment.
+@Suite("Listing the sockets of idle VIPs", .serialized, .enabled(if: geteuid() == 0, "needs root"))
 struct SegmentWatchTests {
   private static let vips = ["192.0.2.100", "2001:db8::100"]
 
