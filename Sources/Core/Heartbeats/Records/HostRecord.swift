@@ -1,4 +1,4 @@
-// What a node says of its host, so that any node can show the whole cluster. The election uses none of it.
+// Host details that a node reports, so that any node can show the whole cluster. The election uses none of them.
 
 import Base
 

@@ -1,4 +1,4 @@
-// What a node knows of its right to hold a group while all nodes are unhealthy.
+// The record that decides which node may keep a group while all nodes are unhealthy.
 
 /// One node's claim to a group for which no node is eligible.
 package struct KeepingRecord: Hashable, Codable, Sendable {

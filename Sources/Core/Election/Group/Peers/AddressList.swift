@@ -1,7 +1,7 @@
 import Base
 import Heartbeats
 
-/// What is known of the VIPs that one node has in a group.
+/// The VIPs that one node has in a group, as far as they are known.
 struct AddressList {
   private let spans: AddressSpans
   private let isExact: Bool

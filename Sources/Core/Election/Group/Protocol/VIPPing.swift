@@ -8,7 +8,7 @@ import Settings
 
 /// The state of pinging one group's VIPs, for as long as its master is not heard.
 struct VIPPing: Hashable, Codable, Sendable {
-  /// What the answers to the pings mean for a takeover.
+  /// The stage of a takeover, which decides how an answer to a ping is treated.
   enum Stage: Hashable, Codable, Sendable {
     /// The master's lease may still run, so an answer proves nothing.
     case early

@@ -6,7 +6,7 @@ import Base
 import Etcd
 import Heartbeats
 
-/// What a node knows of the etcd cluster that it asks.
+/// The etcd cluster that a node uses as its arbiter.
 struct ArbiterStore: Hashable, Codable, Sendable {
   let identity: StoreIdentity
   /// Whether no configured endpoint is known to belong to a different etcd cluster.

@@ -1,4 +1,4 @@
-// What a host's kernel does with frames for connections that live on draining nodes. Docs/Design/Election.md#drain
+// Kernel forwarding of frames for connections that remain on draining nodes. Docs/Design/Election.md#drain
 
 import Base
 
