@@ -1,5 +1,5 @@
-// The firewall pair of Docs/Guide/Hooks.md, with NAT and the real conntrackd. The files are the guide's own, with the
-// lab's addresses and paths.
+// The firewall pair of Docs/Guide/Firewalls.md, with NAT and the real conntrackd. The files are the guide's own, with
+// the lab's addresses and paths.
 //
 //     client ── path 0 (lan) ── alpha, beta ── path 1 (wan) ── outside
 
@@ -127,7 +127,7 @@ private struct Firewall {
 
   /// The guide's block of code that has some words in it, for a host of the lab.
   private func block(with words: String, for host: Host) throws -> String {
-    let guide: String = try #require(Files.text(of: Self.root + "/Docs/Guide/Hooks.md"))
+    let guide: String = try #require(Files.text(of: Self.root + "/Docs/Guide/Firewalls.md"))
     let blocks: [Substring] = guide.split(separator: "```").enumerated().filter { $0.offset % 2 == 1 }.map(\.element)
     let block: Substring = try #require(blocks.first { $0.contains(words) }, "the guide has no \(words)")
     let peer: Host = pair.hosts[1 - host.number]
