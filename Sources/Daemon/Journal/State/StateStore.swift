@@ -113,13 +113,7 @@ package final class StateStore: Sendable {
 
   /// Stores the `handover-only` list that is in force for a group.
   package func keepHandoverOnly(_ record: HandoverOnlyRecord?, of group: WireID) {
-    change(at: .afterMoves) { state in
-      let stored: StoredHandoverOnlyList? = record.map { StoredHandoverOnlyList($0) }
-      guard let name = state.groups[group], stored != state.file.handoverOnly?[name] else { return false }
-      if state.file.handoverOnly == nil { state.file.handoverOnly = [:] }
-      state.file.handoverOnly?[name] = stored
-      return true
-    }
+    keep(record.map { StoredHandoverOnlyList($0) }, of: group, in: \.handoverOnly, at: .afterMoves)
   }
 
   /// Stores the longest heartbeat interval of any node. It is written at once, because that node's lease is about to
