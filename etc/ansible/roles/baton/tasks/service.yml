@@ -1,6 +1,7 @@
 ---
 # A master that has loaded a new VIP may restart only when its standby has that VIP too. The next task reports a refusal.
-- name: Reload all hosts before an upgrade restarts the first
+# A handler would run after that restart.
+- name: Reload all hosts before an upgrade restarts the first  # noqa: no-handler
   ansible.builtin.command: baton reload
   register: baton_reload
   changed_when: baton_reload.rc == 0
