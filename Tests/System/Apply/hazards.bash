@@ -62,7 +62,11 @@ refuses_typo() {
 rolls_back_at_once() {
   local host
   trap 'lab_on alpha ip link delete eth1; lab_on beta ip link delete eth1' EXIT
-  for host in alpha beta; do lab_on "$host" ip link add eth1 up type veth peer name eth1-end; done
+  for host in alpha beta; do
+    lab_on "$host" ip link add eth1 up type veth peer name eth1-end
+    # Without an address in the VIP's network, the file would be refused before the first step.
+    lab_on "$host" ip address add 192.0.2.250/24 dev eth1 noprefixroute
+  done
   describe "tcp: 127.0.0.1:80" | sed s/eth0/eth1/ >"$LAB/alpha/root/srv/next.yaml"
   ends_with 1 operate baton apply /srv/next.yaml
   has_said "beta cannot use every VIP"
