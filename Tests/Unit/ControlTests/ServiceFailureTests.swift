@@ -29,6 +29,14 @@ import Testing
     return status
   }
 
+  @Test func `a handover-only standby is not called ready`() {
+    var status = pair(["passed", "passed"])
+    (status.groups[0].nodes[1].eligible, status.groups[0].nodes[1].awaitsHandover) = (false, true)
+    #expect(Headline(status).summary == "alpha is master of web, and beta takes over only by `baton handover`.")
+    status.groups += pair(["passed", "passed"]).groups
+    #expect(Headline(status).summary == "All 2 groups are served, and 1 can move only by `baton handover`.")
+  }
+
   private func diagnosis(_ status: StatusReport) -> Diagnosis {
     var diagnosis = Diagnosis()
     diagnosis.take(status, outage: Headline(status).outage)

@@ -106,6 +106,7 @@ struct DrillSafetyTests {
     let site = try FakeSite(web: "handover-only: [gamma]")
     _ = try site.run()
     #expect(site.orders == ["beta", "undo"])
+    #expect(try FakeSite(web: "handover-only: [beta, gamma]").refuses("no standby besides its `handover-only` nodes"))
   }
 
   @Test func hooksNeedTheNameAndFaultsAFlag() throws {

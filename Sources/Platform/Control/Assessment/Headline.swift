@@ -34,7 +34,14 @@ package struct Headline {
   package var summary: String? {
     guard severity == .notice else { return nil }
     guard groups.count == 1, let group = groups.first else {
-      return "All \(groups.count) groups are served, and can lose a node."
+      let manual: Int = groups.count(where: \.movesOnlyByHandover)
+      return manual == 0
+        ? "All \(groups.count) groups are served, and can lose a node."
+        : "All \(groups.count) groups are served, and \(manual) can move only by `baton handover`."
+    }
+    if group.movesOnlyByHandover, let standby = group.manualStandbys.first?.node {
+      return
+        "\(group.master ?? "No node") is master of \(group.name), and \(standby) takes over only by `baton handover`."
     }
     guard let standby = group.standbyNames.first else { return "\(group.name) is \(group.servedText)." }
     return "\(group.master ?? "No node") is master of \(group.name), and \(standby) is ready to take over."

@@ -31,6 +31,8 @@ extension GroupReport {
     backups.filter { $0.awaitsHandover == true && $0.lacksPrograms != true }
   }
 
+  var movesOnlyByHandover: Bool { standbys.isEmpty && !manualStandbys.isEmpty }
+
   /// The nodes that would take the group over once their database is promoted.
   package var replicas: [GroupNodeReport] { nodes.filter { $0.otherRole == "replica" } }
 

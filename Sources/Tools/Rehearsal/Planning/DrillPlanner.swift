@@ -48,7 +48,10 @@ struct DrillPlanner {
     var obstacles: [String] = []
     for group in plan.groups {
       let standbys: [String] = standbys(of: group)
-      if standbys.isEmpty { obstacles.append("\(group.name) has no standby") }
+      if standbys.isEmpty {
+        let hasManual: Bool = versions(of: group).contains { !$0.handoverOnly.isEmpty }
+        obstacles.append("\(group.name) has no standby" + (hasManual ? " besides its `handover-only` nodes" : ""))
+      }
       for master in view.masters(of: group.name) {
         plan.trials += standbys.map { trial(.handover(to: $0), on: master, [group], others: []) }
       }
