@@ -35,6 +35,11 @@ package struct Finding: Sendable {
     Finding(subject: subject, measured: obstacle, budget: budget, passed: nil)
   }
 
+  /// The same figures as those of another build, which has no budget.
+  package var ofBaseline: Finding {
+    Finding(subject: "baseline, " + subject, measured: measured, budget: "", passed: nil, figures: figures)
+  }
+
   /// What it amounts to; nil for what is there for comparison.
   package var verdict: String? {
     passed.map { $0 ? "pass" : "MISSED" } ?? (budget.isEmpty ? nil : "left out")

@@ -1,4 +1,4 @@
-// The command line of what is measured while nothing goes wrong.
+// The options of `failover-drill measure`, and the measurements that they configure.
 
 import ArgumentParser
 import Drill
@@ -21,85 +21,15 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
   package static var allValueDescriptions: [String: String] { [:] }
 }
 
-/// `failover-drill measure lease`: what the lease costs; `measure probes`: what many probes do; `measure services`: what
-/// probes make of real servers; `measure flood`: what floods of worthless datagrams do; `measure scale`: how many groups and
-/// addresses are borne.
 struct MeasureCommand: ParsableCommand {
-  enum Subject: String, ExpressibleByArgument, CaseIterable {
-    case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
-    case routed, hiccups, moves
-  }
-
   static let configuration = CommandConfiguration(
     commandName: "measure",
     abstract: "Measures what the lease, probes, floods and many groups cost, and what probes make of real servers.",
-    discussion: """
-      lease: a TCP connection to the virtual address lives through a thousand renewals; wrk, if installed, asks as fast as it \
-      can with the gate on and off in turns; the processor time and the memory of the agents, guardians included, are \
-      taken while nothing happens.
-
-      renewal: another program loads and lists a set of 60,000 addresses on the master, which must keep its lease; then the \
-      processor time of idle agents, beside another build with --baseline, and beside keepalived at half the interval.
-
-      probes: the processor time and the memory of agents that ask their service a thousand times a second, over HTTP \
-      and by TCP handshakes, and of agents that ask nothing.
-
-      services: real servers (nginx with and without TLS, HAProxy, Redis, PostgreSQL, unbound, gRPC), and a hostile one. \
-      words: each way to fail, what is said of it and how soon; crash: from kill -9 to the address on the other host; hang: \
-      from SIGSTOP to the verdict; day: as many attempts as a day has seconds, without a false verdict; hostile: the memory \
-      and the heartbeats of an agent that asks hostile servers. A server that is not installed is left out.
-
-      flood: both hosts get --rate datagrams a second of each kind: noise, forgeries, heartbeats of another cluster, and \
-      recordings. With heartbeats every 10 ms and every 100 ms, with real-time priority and without.
-
-      scale: 1000 and 5000 groups, and 10000 addresses in one: until all are up, at rest, for a handover of all, through \
-      a flush of the firewall and a reload, and after the master's host has lost power. --groups measures another number.
-
-      web: how late heartbeats are every 10 ms while Prometheus, a hundred viewers of the page and a flood of bad requests are \
-      served beside them.
-
-      quorum: partitions, deaths and planned moves of two hosts with a witness, each --runs times: how long clients have no \
-      answer, and whether two hosts ever answer. keepalived goes through the same on two hosts, if it is installed. With \
-      --etcd, etcd has the place of the witness.
-
-      witness: the processor time and the memory of a witness in one cluster and in fifty.
-
-      vrrp: two hosts of which one runs Baton and the other one keepalived, or FRR's vrrpd if it is installed, in each --form of \
-      VRRP: how long clients have no answer and two hosts answer, beside keepalived on both.
-
-      files: the processor time of `baton check` and `baton import` for 1000 and 10000 groups, which must grow linearly. \
-      --groups measures other numbers.
-
-      connections: how soon 1000 waiting clients are reset after a planned move, and after the takeover that follows a \
-      power-off, also behind a filter that drops invalid packets, beside keepalived if it is installed. The same for 10000 \
-      and 100000, which must grow linearly. Then the processor time at rest and with 10000 connections, beside --baseline \
-      or else beside reset-connections: false.
-
-      drain: --moves handovers among three hosts under load, five a second, so that drains overlap. Counts the connections \
-      that finished, broke, hung or lost a SYN: with `drain`, without it, and for keepalived if it is installed.
-
-      memory: what each agent's memory grows by in two rounds of --operations handovers, reloads and reports, and during a \
-      report over a full journal.
-
-      routed: hosts in different subnets announce an IPv4 and an IPv6 address to BIRD and to FRR, with a hold time of 90 s and \
-      no BFD. Each --row is a fault: how long a client behind the router has no answer, how much of that the router itself \
-      takes, and whether two hosts ever answer. ExaBGP and FRR go through the power-off in Baton's place. The --fabric \
-      has three FRR leaves with their own ASes and a spine: a frozen master and a drained handover, with each `outbid`.
-
-      hiccups: the master's daemon stalls, its host pauses, or its frames are dropped (blip), beside keepalived's defaults: how \
-      many open connections finish, and how long new ones are not served. Also a pause within `heartbeat.timeout`, and a power \
-      failure beside --baseline. --hold injects nothing, counts the hiccups that the load of this machine causes, and shows \
-      how the timeout adapts to them.
-
-      moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \
-      failbacks, in turns with --baseline. Prints medians with their 95 % confidence intervals.
-
-      Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
-      """
+    discussion: MeasureSubject.help
   )
 
   @Argument(help: "What to measure.")
-  var subject: Subject
+  var subject: MeasureSubject
 
   @Option(help: "The heartbeat interval, such as 1s, 100ms or 10ms.")
   var interval = Span(duration: ClusterSettings.defaultInterval)
@@ -116,7 +46,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "How long the use of resources is measured.")
   var duration = Span(duration: .seconds(60))
 
-  @Option(help: "With renewal, connections, hiccups and moves: the directory of another build to compare with.")
+  @Option(help: "The directory of another build to compare with.")
   var baseline: String?
 
   @Option(help: "With connections: how many, in place of 10000 and 100000; may be repeated.")
@@ -218,39 +148,49 @@ struct MeasureCommand: ParsableCommand {
     try siteOptions.run { site throws(DrillError) in
       let channel = json ? STDERR_FILENO : STDOUT_FILENO
       func narrate(_ line: String) { site.narrate(line, to: channel) }
-      let findings =
-        switch subject {
-        case .lease: try lease(site, narrate)
-        case .renewal: try renewal(site, narrate)
-        case .probes: try manyProbes(site, narrate)
-        case .services: try services(site, narrate)
-        case .flood: try floods(site, narrate)
-        case .scale: try scale(site, narrate)
-        case .web: try web(site, narrate)
-        case .quorum: try quorum(site, narrate)
-        case .witness: try witness(site, narrate)
-        case .vrrp: try vrrp(site, narrate)
-        case .files: try files(site, narrate)
-        case .connections: try resets(site, narrate)
-        case .drain: try drains(site, narrate)
-        case .memory: try memory(site, narrate)
-        case .moves:
-          try MoveMeasurement(
-            directory: site.programs,
-            baseline: baseline,
-            interval: interval.duration,
-            handovers: moves
-          )
-          .run(workspace: site.workspace, fallbackService: site.fallbackService, narrate: narrate)
-        case .routed: try routed.measure(interval: interval.duration, runs: runs ?? 1, site, narrate)
-        case .hiccups: try hiccups.measure(interval: interval.duration, runs: runs, baseline: baseline, site, narrate)
-        }
+      // A wrong directory must not show only after minutes of measuring.
+      if let baseline { _ = try Baton(directory: baseline) }
+      var findings: [Finding] = try measure(site, narrate)
+      if let baseline, !subject.comparesInTurns {
+        var other: Site = site
+        other.programs = baseline
+        findings += try measure(other) { narrate("baseline, " + $0) }.map(\.ofBaseline)
+      }
       let title = subject.rawValue
       write(
         json ? try Finding.json(findings, of: title) : "\n" + Finding.text(findings, of: title),
         to: STDOUT_FILENO
       )
       return findings.allSatisfy { $0.passed ?? true } ? 0 : 1
+    }
+  }
+
+  private func measure(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    switch subject {
+    case .lease: try lease(site, narrate)
+    case .renewal: try renewal(site, narrate)
+    case .probes: try manyProbes(site, narrate)
+    case .services: try services(site, narrate)
+    case .flood: try floods(site, narrate)
+    case .scale: try scale(site, narrate)
+    case .web: try web(site, narrate)
+    case .quorum: try quorum(site, narrate)
+    case .witness: try witness(site, narrate)
+    case .vrrp: try vrrp(site, narrate)
+    case .files: try files(site, narrate)
+    case .connections: try resets(site, narrate)
+    case .drain: try drains(site, narrate)
+    case .memory: try memory(site, narrate)
+    case .moves:
+      try MoveMeasurement(
+        directory: site.programs,
+        baseline: baseline,
+        interval: interval.duration,
+        handovers: moves
+      )
+      .run(workspace: site.workspace, fallbackService: site.fallbackService, narrate: narrate)
+    case .routed: try routed.measure(interval: interval.duration, runs: runs ?? 1, site, narrate)
+    case .hiccups: try hiccups.measure(interval: interval.duration, runs: runs, baseline: baseline, site, narrate)
     }
   }
 

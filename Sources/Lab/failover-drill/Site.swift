@@ -10,12 +10,11 @@ import Testbed
 /// The workspace and the programs of one invocation.
 struct Site: Sendable {
   let workspace: Workspace
-  /// The directory of this program and those it drills.
-  let programs: String
-  private let began = MonotonicClock.now
-
+  /// The directory of the programs to drill.
+  var programs: String
   /// The server to use where nginx is not installed.
-  var fallbackService: [String] { [programs + "/failover-drill", "serve"] }
+  let fallbackService: [String]
+  private let began = MonotonicClock.now
 
   /// Prints a progress message, with the time since the start.
   func narrate(_ line: String, to channel: Int32 = STDOUT_FILENO) {
@@ -42,7 +41,8 @@ struct SiteOptions: ParsableArguments {
       try Interruption.clearsUp(workspace)
       // Building a lab here reports an unsuitable machine once, instead of for every scenario.
       try Lab(workspace: workspace).tearDown()
-      status = try body(Site(workspace: workspace, programs: programs))
+      let service: [String] = [programs + "/failover-drill", "serve"]
+      status = try body(Site(workspace: workspace, programs: programs, fallbackService: service))
     } catch {
       write("failover-drill: \(error)", to: STDERR_FILENO)
       throw ExitCode(2)

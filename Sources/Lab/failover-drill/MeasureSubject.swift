@@ -1,0 +1,75 @@
+// The subjects of `failover-drill measure`, and their help.
+
+import ArgumentParser
+
+enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
+  case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
+  case routed, hiccups, moves
+
+  /// Whether the measurement runs the baseline itself. Any other is repeated with the baseline's programs.
+  var comparesInTurns: Bool { [.renewal, .connections, .hiccups, .moves].contains(self) }
+
+  static let help: String = """
+    lease: a TCP connection to the virtual address lives through a thousand renewals; wrk, if installed, asks as fast as it \
+    can with the gate on and off in turns; the processor time and the memory of the agents, guardians included, are \
+    taken while nothing happens.
+
+    renewal: another program loads and lists a set of 60,000 addresses on the master, which must keep its lease; then the \
+    processor time of idle agents, beside another build with --baseline, and beside keepalived at half the interval.
+
+    probes: the processor time and the memory of agents that ask their service a thousand times a second, over HTTP \
+    and by TCP handshakes, and of agents that ask nothing.
+
+    services: real servers (nginx with and without TLS, HAProxy, Redis, PostgreSQL, unbound, gRPC), and a hostile one. \
+    words: each way to fail, what is said of it and how soon; crash: from kill -9 to the address on the other host; hang: \
+    from SIGSTOP to the verdict; day: as many attempts as a day has seconds, without a false verdict; hostile: the memory \
+    and the heartbeats of an agent that asks hostile servers. A server that is not installed is left out.
+
+    flood: both hosts get --rate datagrams a second of each kind: noise, forgeries, heartbeats of another cluster, and \
+    recordings. With heartbeats every 10 ms and every 100 ms, with real-time priority and without.
+
+    scale: 1000 and 5000 groups, and 10000 addresses in one: until all are up, at rest, for a handover of all, through \
+    a flush of the firewall and a reload, and after the master's host has lost power. --groups measures another number.
+
+    web: how late heartbeats are every 10 ms while Prometheus, a hundred viewers of the page and a flood of bad requests are \
+    served beside them.
+
+    quorum: partitions, deaths and planned moves of two hosts with a witness, each --runs times: how long clients have no \
+    answer, and whether two hosts ever answer. keepalived goes through the same on two hosts, if it is installed. With \
+    --etcd, etcd has the place of the witness.
+
+    witness: the processor time and the memory of a witness in one cluster and in fifty.
+
+    vrrp: two hosts of which one runs Baton and the other one keepalived, or FRR's vrrpd if it is installed, in each --form of \
+    VRRP: how long clients have no answer and two hosts answer, beside keepalived on both.
+
+    files: the processor time of `baton check` and `baton import` for 1000 and 10000 groups, which must grow linearly. \
+    --groups measures other numbers.
+
+    connections: how soon 1000 waiting clients are reset after a planned move, and after the takeover that follows a \
+    power-off, also behind a filter that drops invalid packets, beside keepalived if it is installed. The same for 10000 \
+    and 100000, which must grow linearly. Then the processor time at rest and with 10000 connections, beside --baseline \
+    or else beside reset-connections: false.
+
+    drain: --moves handovers among three hosts under load, five a second, so that drains overlap. Counts the connections \
+    that finished, broke, hung or lost a SYN: with `drain`, without it, and for keepalived if it is installed.
+
+    memory: what each agent's memory grows by in two rounds of --operations handovers, reloads and reports, and during a \
+    report over a full journal.
+
+    routed: hosts in different subnets announce an IPv4 and an IPv6 address to BIRD and to FRR, with a hold time of 90 s and \
+    no BFD. Each --row is a fault: how long a client behind the router has no answer, how much of that the router itself \
+    takes, and whether two hosts ever answer. ExaBGP and FRR go through the power-off in Baton's place. The --fabric \
+    has three FRR leaves with their own ASes and a spine: a frozen master and a drained handover, with each `outbid`.
+
+    hiccups: the master's daemon stalls, its host pauses, or its frames are dropped (blip), beside keepalived's defaults: how \
+    many open connections finish, and how long new ones are not served. Also a pause within `heartbeat.timeout`, and a power \
+    failure beside --baseline. --hold injects nothing, counts the hiccups that the load of this machine causes, and shows \
+    how the timeout adapts to them.
+
+    moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \
+    failbacks, in turns with --baseline. Prints medians with their 95 % confidence intervals.
+
+    Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
+    """
+}
