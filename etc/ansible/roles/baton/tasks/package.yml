@@ -23,11 +23,14 @@
         owner: root
         group: root
         mode: "0644"
-      register: baton_from_file
+      register: baton_copied
+      # Check mode installs nothing, so this task must report the upgrade, even if an earlier run has left the file there.
+      changed_when: baton_copied is changed or ansible_check_mode and baton_package | basename is match('[^_]+_[^_]+_')
 
     - name: Install the copied package
       ansible.builtin.apt:
         deb: /var/cache/apt/archives/{{ baton_package | basename }}
         allow_downgrade: true
         policy_rc_d: 101
+      register: baton_from_file
       when: not ansible_check_mode
