@@ -17,7 +17,8 @@ package struct ProbeMeasurement: Sendable {
   package var fallbackService: [String]?
 
   /// The most processor time that a thousand probes may take at one attempt each in a second, in percent of one core.
-  private static let budgetForThousand = 10.0
+  /// It includes the messages between the agent and the unprivileged prober.
+  private static let budgetForThousand = 20.0
 
   package init(agent: any FailoverAgent) {
     self.agent = agent
