@@ -34,17 +34,19 @@ package struct Headline {
   package var summary: String? {
     guard severity == .notice else { return nil }
     guard groups.count == 1, let group = groups.first else {
-      let manual: Int = groups.count(where: \.movesOnlyByHandover)
+      let manual: Int = groups.count { $0.firstStandby?.takeover == .byHandover }
       return manual == 0
         ? "All \(groups.count) groups are served, and can lose a node."
         : "All \(groups.count) groups are served, and \(manual) can move only by `baton handover`."
     }
-    if group.movesOnlyByHandover, let standby = group.manualStandbys.first?.node {
-      return
-        "\(group.master ?? "No node") is master of \(group.name), and \(standby) takes over only by `baton handover`."
-    }
-    guard let standby = group.standbyNames.first else { return "\(group.name) is \(group.servedText)." }
-    return "\(group.master ?? "No node") is master of \(group.name), and \(standby) is ready to take over."
+    guard let (standby, takeover) = group.firstStandby else { return "\(group.name) is \(group.servedText)." }
+    let readiness: String =
+      switch takeover {
+      case .automatic: "is ready to take over"
+      case .byHandover: "takes over only by `baton handover`"
+      case .oncePromoted: "takes over once it is promoted"
+      }
+    return "\(group.master ?? "No node") is master of \(group.name), and \(standby) \(readiness)."
   }
 
   /// The headline as plain text.

@@ -31,10 +31,16 @@ extension GroupReport {
     backups.filter { $0.awaitsHandover == true && $0.lacksPrograms != true }
   }
 
-  var movesOnlyByHandover: Bool { standbys.isEmpty && !manualStandbys.isEmpty }
-
   /// The nodes that would take the group over once their database is promoted.
   package var replicas: [GroupNodeReport] { nodes.filter { $0.otherRole == "replica" } }
+
+  enum Takeover { case automatic, oncePromoted, byHandover }
+
+  /// The node that needs the least help to take the group over.
+  var firstStandby: (node: String, takeover: Takeover)? {
+    standbys.first.map { ($0.node, .automatic) } ?? replicas.first.map { ($0.node, .oncePromoted) }
+      ?? manualStandbys.first.map { ($0.node, .byHandover) }
+  }
 
   /// The standbys that a handover, maintenance or failback may go to.
   package var successors: [GroupNodeReport] { electedMaster.map(cover)?.filter { $0.missingAddresses == nil } ?? [] }
