@@ -26,6 +26,8 @@ package final class Workspace: Sendable {
     let number = Self.count.wrappingAdd(1, ordering: .relaxed).newValue
     name = number == 1 ? "baton-\(getpid())" : "baton-\(getpid())-\(number)"
     directory = "\(parent)/\(Self.prefix)\(getpid())-\(number)"
+    // An earlier process with this pid may have left it without a ledger, by writing into it after its run was closed.
+    Self.clear(directory)
     guard mkdir(directory, 0o700) == 0 else { throw .system("make directory", directory) }
     try Self.allowPrograms(in: directory)
     try note("owner \(getpid()) \(ProcessTable.startTime(of: getpid()) ?? 0)")

@@ -197,6 +197,19 @@ struct LabTests {
     #expect(Files.names(in: parent) == ["echo"])
   }
 
+  @Test func `what an earlier process with the same pid has left is not in the way`() throws {
+    let outer = try Workspace()
+    defer { outer.close() }
+    let number = try #require(outer.directory.split(separator: "-").last.flatMap { Int($0) })
+    // Other tests take numbers meanwhile.
+    for next in number...number + 100 {
+      try Files.makeDirectory("\(outer.directory)/failover-drill-\(getpid())-\(next)")
+    }
+    let workspace = try Workspace(in: outer.directory)
+    #expect(Files.names(in: workspace.directory) == ["ledger"])
+    workspace.close()
+  }
+
   @Test("The next run clears up after a dead one, and ends nobody else's process")
   func sweep() throws {
     let directory = "/run/failover-drill-0-sweep"
