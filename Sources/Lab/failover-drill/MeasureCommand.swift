@@ -151,9 +151,9 @@ struct MeasureCommand: ParsableCommand {
       // A wrong directory must not show only after minutes of measuring.
       if let baseline { _ = try Baton(directory: baseline) }
       var findings: [Finding] = try measure(site, narrate)
-      if let baseline, !subject.comparesInTurns {
+      if let baseline, !subject.runsBaselineItself {
         var other: Site = site
-        other.programs = baseline
+        (other.programs, other.isBaseline) = (baseline, true)
         findings += try measure(other) { narrate("baseline, " + $0) }.map(\.ofBaseline)
       }
       let title = subject.rawValue
@@ -243,7 +243,7 @@ struct MeasureCommand: ParsableCommand {
     measurement.runs = runs ?? Self.defaultRuns
     measurement.duration = duration.duration
     measurement.fallbackService = site.fallbackService
-    measurement.yardstick = try? Keepalived()
+    measurement.yardstick = site.keepalived
     if let etcd {
       // An etcd cluster of one member cannot elect another leader.
       measurement.events = QuorumMeasurement.Event.allCases.filter {
@@ -293,7 +293,7 @@ struct MeasureCommand: ParsableCommand {
   private func renewal(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = RenewalMeasurement(agent: try Baton(directory: site.programs))
     if let baseline { measurement.baseline = try Baton(directory: baseline) }
-    measurement.keepalived = try? Keepalived()
+    measurement.keepalived = site.keepalived
     measurement.interval = interval.duration
     measurement.duration = duration.duration
     measurement.fallbackService = site.fallbackService
@@ -304,7 +304,7 @@ struct MeasureCommand: ParsableCommand {
     var measurement = ConnectionMeasurement(agent: try Baton(directory: site.programs))
     if let baseline { measurement.baseline = try Baton(directory: baseline) }
     if !connections.isEmpty { measurement.sizes = connections }
-    measurement.keepalived = try? Keepalived()
+    measurement.keepalived = site.keepalived
     measurement.interval = interval.duration
     measurement.window = window.duration
     measurement.fallbackService = site.fallbackService
@@ -313,7 +313,7 @@ struct MeasureCommand: ParsableCommand {
 
   private func drains(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = DrainMeasurement(agent: try Baton(directory: site.programs))
-    measurement.keepalived = try? Keepalived()
+    measurement.keepalived = site.keepalived
     measurement.interval = interval.duration
     measurement.moves = moves
     measurement.virtualMAC = virtualMAC

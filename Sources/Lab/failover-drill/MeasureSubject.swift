@@ -7,7 +7,7 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
   case routed, hiccups, moves
 
   /// Whether the measurement runs the baseline itself. Any other is repeated with the baseline's programs.
-  var comparesInTurns: Bool { [.renewal, .connections, .hiccups, .moves].contains(self) }
+  var runsBaselineItself: Bool { [.renewal, .connections, .hiccups, .moves].contains(self) }
 
   static let help: String = """
     lease: a TCP connection to the virtual address lives through a thousand renewals; wrk, if installed, asks as fast as it \

@@ -14,7 +14,11 @@ struct Site: Sendable {
   var programs: String
   /// The server to use where nginx is not installed.
   let fallbackService: [String]
+  var isBaseline: Bool = false
   private let began = MonotonicClock.now
+
+  /// The product to compare with, if it is installed. A baseline does not repeat its rows.
+  var keepalived: Keepalived? { isBaseline ? nil : try? Keepalived() }
 
   /// Prints a progress message, with the time since the start.
   func narrate(_ line: String, to channel: Int32 = STDOUT_FILENO) {
