@@ -8,7 +8,7 @@
   check_mode: false
   when: >-
     not ansible_check_mode
-    or baton_installed.stdout is match('installed ') and baton_from_repository is not changed and baton_copied is not changed
+    or baton_installed.stdout is match('installed ') and not baton_package_changes | bool
 
 - name: Ask which hosts run
   ansible.builtin.command: baton status --json --runtime-directory {{ baton_is_witness | ternary('/run/baton-witness', '/run/baton') }}

@@ -8,7 +8,7 @@
   failed_when: false
   throttle: 1
   when:
-    - baton_from_repository is changed or baton_from_file is changed
+    - baton_package_changes | bool
     - baton_written is changed
     - baton_status.rc == 0
     - not baton_is_witness

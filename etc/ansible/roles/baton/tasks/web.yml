@@ -15,7 +15,7 @@
     enabled: "{{ baton_web }}"
     state: "{{ ('restarted' if baton_web_is_outdated else 'started') if baton_web | bool else 'stopped' }}"
   vars:
-    baton_web_is_outdated: "{{ baton_web_options.changed or baton_from_repository.changed or baton_copied.changed or baton_from_file.changed }}"
+    baton_web_is_outdated: "{{ baton_web_options.changed or baton_package_changes | bool }}"
   when: not ansible_check_mode or baton_installed.stdout is match('installed ')
 
 # systemd counts it as started before it has read its options.
