@@ -67,8 +67,8 @@ package final class FlightRecorder {
     isLarge = Self.isLarge(settings)
   }
 
-  /// Whether a node has few enough groups to be recorded. A checkpoint of thousands takes another thread for seconds,
-  /// which a host with few processors needs for their election.
+  /// Whether a node has few enough groups to be recorded. With a thousand, the checkpoints take so much CPU time
+  /// that a host with two cores loses leases.
   package static func supports(_ settings: ClusterSettings) -> Bool { settings.groups.count <= 200 }
 
   /// Whether one event, such as a removed interface, may cause more inputs than the heartbeat loop has time to encode.
