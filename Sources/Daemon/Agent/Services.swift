@@ -116,8 +116,12 @@ final class Services: Sendable {
     status.connect(node)
     if let probes { router.connect(probes) }
     if let manager { journal.follow(StatusSummary(status, manager, on: eventLoop).noteEvent) }
-    journal.follow { [flights] record in
-      if record.isIncident { flights.keep(incident: record.message, node.capture) }
+    journal.follow { [flights, eventLoop] record in
+      guard record.isIncident else { return }
+      // Encoding at once would take the CPU from the election while it resolves the incident, and miss the outcome.
+      flights.keep(incident: record.message) { completion in
+        eventLoop.scheduleTask(in: .milliseconds(250)) { node.capture(completion) }
+      }
     }
   }
 
