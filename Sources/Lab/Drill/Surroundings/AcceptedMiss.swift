@@ -68,5 +68,11 @@ struct AcceptedMiss: Equatable, Sendable {
       ceilings: [.lockedOut(.idle): toTheEnd],
       reason: "A client that reuses its port meets its earlier socket when the split brain ends."
     ),
+    AcceptedMiss(
+      incident: .partition,
+      surroundings: [.docker, .mixed],
+      ceilings: [.lockedOut(.busy): toTheEnd],
+      reason: "A client that reuses its port meets its earlier socket in the container when the split brain ends."
+    ),
   ]
 }
