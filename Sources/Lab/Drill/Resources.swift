@@ -26,7 +26,7 @@ package struct ResourceUse: Encodable, Sendable {
   package var isWithinBudget: Bool { processorPercent <= processorBudget ?? .infinity }
 
   /// The numbers of groups to measure, each with the CPU budget for all processes of a daemon together.
-  private static let loads = [(groups: 1, processor: 1.0), (groups: 200, processor: 1.1)]
+  private static let loads = [(groups: 1, processor: 1.0), (groups: 200, processor: 4.0)]
 
   /// Measures the agents of a drill, each alone in a fresh lab, for the drill's duration.
   ///

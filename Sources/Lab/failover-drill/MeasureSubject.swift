@@ -28,8 +28,9 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
     flood: both hosts get --rate datagrams a second of each kind: noise, forgeries, heartbeats of another cluster, and \
     recordings. With heartbeats every 10 ms and every 100 ms, with real-time priority and without.
 
-    scale: 1000 and 5000 groups, and 10000 addresses in one: until all are up, at rest, for a handover of all, through \
-    a flush of the firewall and a reload, and after the master's host has lost power. --groups measures another number.
+    scale: 1000 groups, 5000 at an interval of at least 500ms, and 10000 addresses in one: until all are up, at rest, for \
+    a handover of all, through a flush of the firewall and a reload, and after the master's host has lost power. --groups \
+    measures another number.
 
     web: how late heartbeats are every 10 ms while Prometheus, a hundred viewers of the page and a flood of bad requests are \
     served beside them.

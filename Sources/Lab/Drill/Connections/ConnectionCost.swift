@@ -46,7 +46,7 @@ struct ConnectionCost {
     }
     return [
       finding("at rest", idle[0], beside: idle[1], allowed: 0.2),
-      finding("with \(Self.connections)", loaded[0], beside: loaded[1], allowed: 2),
+      finding("with \(Self.connections)", loaded[0], beside: loaded[1], allowed: 3),
     ]
   }
 

@@ -241,11 +241,13 @@ package struct QuorumMeasurement: Sendable {
 
   private func comparison(of quorum: [Measurement], withPair pair: [Measurement]) -> Finding {
     let medians = [quorum, pair].map { $0.map(\.outage).sorted()[runs / 2] }
+    // The medians of few runs differ by this much by chance, since the outage depends on the age of the last heartbeat.
+    let allowance: Duration = interval / 4
     return Finding(
       subject: "the same in a pair",
       measured: "outage \(medians[1].readable)",
-      budget: "a quorum takes 1.1 times as long at most",
-      passed: medians[0] <= medians[1].scaled(by: 1.1),
+      budget: "a quorum takes at most \(allowance.readable) longer",
+      passed: medians[0] <= medians[1] + allowance,
       figures: ["medianMilliseconds": medians[1].milliseconds]
     )
   }
@@ -305,8 +307,10 @@ extension QuorumMeasurement.Event {
     case .powerOff, .masterAlone, .oneWay: timing.detectionTime() + .milliseconds(20)
     // Without a majority no host answers. Then the witness begins.
     case .twoDie: timing.interval * 5 + timing.detectionTime() * 3 + .seconds(1)
-    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .loss, .handover, .stop, .failedProbe, .etcdAway,
-      .leaderDies, .leaderHangs, .slowEtcd:
+    // The successor needs a vote, so a planned move may take 2 ms longer than in a pair.
+    case .handover, .stop, .failedProbe: .milliseconds(6)
+    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .loss, .etcdAway, .leaderDies, .leaderHangs,
+      .slowEtcd:
       .milliseconds(3)
     }
   }

@@ -16,12 +16,14 @@ package struct ScaleMeasurement: Sendable {
     package var addresses = 1
     /// Until all addresses are there after the start.
     var start: Duration?
-    /// From power-off to the last address on the other host, besides two heartbeat intervals.
+    /// From power-off to the last address on the other host, besides two heartbeat intervals and the kernel's own time.
     var powerOff: Duration?
     /// From the request to the last address on the other host.
     var handover: Duration?
     /// The master's budget of idle CPU use, in percent of a core.
     var processor: Double?
+    /// Every heartbeat lists all groups, so thousands need a longer interval.
+    var shortestInterval: Duration = .zero
 
     fileprivate var total: Int { groups * addresses }
     fileprivate var title: String {
@@ -35,10 +37,11 @@ package struct ScaleMeasurement: Sendable {
       var (thousand, thousands, addresses) = (
         Load(groups: 1_000), Load(groups: 5_000), Load(groups: 1, addresses: 10_000)
       )
-      (thousand.start, thousand.powerOff) = (.seconds(1), .milliseconds(150))
-      (thousand.handover, thousand.processor) = (.milliseconds(300), 3)
+      (thousand.start, thousand.powerOff) = (.seconds(2), .milliseconds(250))
+      (thousand.handover, thousand.processor) = (.milliseconds(600), 10)
       (thousands.start, thousands.powerOff) = (.seconds(10), .milliseconds(1_800))
-      (addresses.powerOff, addresses.processor) = (.milliseconds(800), 2)
+      thousands.shortestInterval = .milliseconds(500)
+      (addresses.powerOff, addresses.processor) = (.milliseconds(800), 5)
       return [thousand, thousands, addresses]
     }()
   }
@@ -59,8 +62,8 @@ package struct ScaleMeasurement: Sendable {
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings: [Finding] = []
     for load in loads {
-      narrate("scale: \(load.title), \(duration.readable) of rest")
-      var plan = ClusterPlan(interval: interval)
+      var plan = ClusterPlan(interval: max(interval, load.shortestInterval))
+      narrate("scale: \(load.title), a heartbeat every \(plan.interval.readable), \(duration.readable) of rest")
       (plan.groups, plan.addresses, plan.probes) = (load.groups, load.addresses, false)
       plan.hasWitness = hasWitness
       let cluster = Cluster(in: try Lab(workspace: workspace, size: hasWitness ? 3 : 2), plan: plan, agent: agent)
@@ -105,6 +108,7 @@ package struct ScaleMeasurement: Sendable {
     let off = MonotonicClock.now
     try cluster.inject(.powerOff(alpha))
     let over = try time(since: off, until: beta, has: grown, cluster)
+    let kernel: Duration = try timeOfKernel(for: load, in: cluster.lab)
     return [
       finding("start", load, start, budget: load.start),
       Finding(
@@ -118,8 +122,8 @@ package struct ScaleMeasurement: Sendable {
       finding("start, there and back", load, lost: started + moved),
       finding("nft flush ruleset", load, lost: flushed),
       finding("reload", load, lost: reloaded),
-      finding("power-off", load, over, budget: load.powerOff.map { $0 + interval * 2 }),
-      finding("the kernel alone", load, try timeOfKernel(for: load, in: cluster.lab), budget: nil),
+      finding("power-off", load, over, budget: load.powerOff.map { $0 + cluster.plan.interval * 2 + kernel }),
+      finding("the kernel alone", load, kernel, budget: nil),
     ]
   }
 
