@@ -17,7 +17,6 @@ import Testing
     #expect(status.groups[0].findings(on: "alpha").isEmpty)
     #expect(status.forecast(for: status.groups[0]).hasSuffix("as soon as a replica is promoted"))
     #expect(statusText(status, on: Canvas()).contains("beta (once promoted)"))
-    #expect(Headline(status).summary == "alpha is master of web, and beta takes over once it is promoted.")
     // The primary does not become a replica when the last of those fails.
     status.groups[0].nodes[1].otherRole = "primary"
     #expect(status.findings.first?.severity == .exposed)

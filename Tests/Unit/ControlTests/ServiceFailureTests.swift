@@ -37,6 +37,13 @@ import Testing
     #expect(Headline(status).summary == "All 2 groups are served, and 1 can move only by `baton handover`.")
   }
 
+  @Test func `a replica is not called ready`() {
+    var status = pair(["passed", "passed"])
+    (status.groups[0].nodes[1].state, status.groups[0].nodes[1].eligible) = (.fault, false)
+    status.groups[0].nodes[1].otherRole = "replica"
+    #expect(Headline(status).summary == "alpha is master of web, and beta takes over once it is promoted.")
+  }
+
   private func diagnosis(_ status: StatusReport) -> Diagnosis {
     var diagnosis = Diagnosis()
     diagnosis.take(status, outage: Headline(status).outage)
