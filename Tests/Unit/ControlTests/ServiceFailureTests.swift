@@ -44,6 +44,17 @@ import Testing
     #expect(Headline(status).summary == "alpha is master of web, and beta takes over once it is promoted.")
   }
 
+  @Test func `the headline and the forecast name the same standby`() {
+    var status = pair(["passed", "passed"])
+    var manual = status.groups[0].nodes[1]
+    (manual.node, manual.eligible, manual.awaitsHandover) = ("gamma", false, true)
+    (status.groups[0].nodes[1].state, status.groups[0].nodes[1].eligible) = (.fault, false)
+    status.groups[0].nodes[1].otherRole = "replica"
+    status.groups[0].nodes.append(manual)
+    #expect(Headline(status).summary == "alpha is master of web, and gamma takes over only by `baton handover`.")
+    #expect(status.forecast(for: status.groups[0]).hasSuffix("`baton handover web --to gamma`"))
+  }
+
   private func diagnosis(_ status: StatusReport) -> Diagnosis {
     var diagnosis = Diagnosis()
     diagnosis.take(status, outage: Headline(status).outage)

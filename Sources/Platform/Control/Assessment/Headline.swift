@@ -46,7 +46,7 @@ package struct Headline {
       case .byHandover: "takes over only by `baton handover`"
       case .oncePromoted: "takes over once it is promoted"
       }
-    return "\(group.master ?? "No node") is master of \(group.name), and \(standby) \(readiness)."
+    return "\(group.master ?? "No node") is master of \(group.name), and \(standby.node) \(readiness)."
   }
 
   /// The headline as plain text.

@@ -36,10 +36,10 @@ extension GroupReport {
 
   enum Takeover { case automatic, oncePromoted, byHandover }
 
-  /// The node that needs the least help to take the group over.
-  var firstStandby: (node: String, takeover: Takeover)? {
-    standbys.first.map { ($0.node, .automatic) } ?? replicas.first.map { ($0.node, .oncePromoted) }
-      ?? manualStandbys.first.map { ($0.node, .byHandover) }
+  /// The node that is next in line, and the help that it needs to take the group over.
+  var firstStandby: (member: GroupNodeReport, takeover: Takeover)? {
+    standbys.first.map { ($0, .automatic) } ?? manualStandbys.first.map { ($0, .byHandover) }
+      ?? replicas.min { $0.order < $1.order }.map { ($0, .oncePromoted) }
   }
 
   /// The standbys that a handover, maintenance or failback may go to.
@@ -93,8 +93,7 @@ extension GroupReport {
   /// The master after a failover. A draining node takes the group back even in maintenance, but only while the drain
   /// lasts, so it does not make up for a missing standby.
   fileprivate var nextMaster: GroupNodeReport? {
-    guard !standbys.isEmpty else { return manualStandbys.first ?? replicas.min { $0.order < $1.order } }
-    return backups.first { $0.eligible == true || $0.draining != nil }
+    standbys.isEmpty ? firstStandby?.member : backups.first { $0.eligible == true || $0.draining != nil }
   }
 
   /// Whether the master, or the successor of a master that stops, would have no majority without a node.
