@@ -94,8 +94,12 @@ package final class Workspace: Sendable {
         continue
       }
       let owner = entries(of: directory).first { $0.first == "owner" }
-      guard let owner, owner.count == 3, let pid = pid_t(owner[1]) else { continue }
-      if ProcessTable.startTime(of: pid) != UInt64(owner[2]) { clear(directory) }
+      if let owner, owner.count == 3, let pid = pid_t(owner[1]) {
+        if ProcessTable.startTime(of: pid) != UInt64(owner[2]) { clear(directory) }
+      } else if let pid = pid_t(name.dropFirst(prefix.count).prefix { $0 != "-" }) {
+        // A live process with the pid in the name may be about to write its ledger.
+        if ProcessTable.startTime(of: pid) == nil { clear(directory) }
+      }
     }
   }
 

@@ -210,9 +210,19 @@ struct LabTests {
     workspace.close()
   }
 
+  @Test func `a directory without a ledger is cleared only if its process is gone`() throws {
+    let outer = try Workspace()
+    defer { outer.close() }
+    let parent = outer.directory + "/run"
+    try Files.makeDirectory(parent)
+    for pid in [1, pid_t.max] { try Files.makeDirectory("\(parent)/failover-drill-\(pid)-1") }
+    try Workspace(in: parent).close()
+    #expect(Files.names(in: parent) == ["failover-drill-1-1"])
+  }
+
   @Test("The next run clears up after a dead one, and ends nobody else's process")
   func sweep() throws {
-    let directory = "/run/failover-drill-0-sweep"
+    let directory = "/run/failover-drill-\(getpid())-sweep"
     let namespace = "baton-0-sweep"
     let pid = try Spawn.start(["sleep", "60"], descriptors: (nil, nil, nil))
     defer {
