@@ -123,7 +123,10 @@ stops_flapping() {
     cp "$LAB/alpha/root/srv/next.yaml" "$(file_of "$host" baton.yaml)"
     lab_on "$host" baton reload
   done
-  trio
+  edit
+  lab_on alpha baton apply
+  # Each move before the repair has doubled the delay of alpha's failback, up to 300 s.
+  within 320 is_settled
   is_in_force alpha beta gamma
 }
 
