@@ -125,6 +125,9 @@ package struct ResourceUse: Encodable, Sendable {
     "\(Self.hundredths(processorPercent)) % of a core, \(Self.hundredths(proportionalMiB)) MiB PSS"
   }
 
+  /// The same for machines.
+  var figures: [String: Double] { ["processorPercent": processorPercent, "proportionalMiB": proportionalMiB] }
+
   /// The budget, as text for a table.
   var budget: String { processorBudget.map { "≤ \($0) %" } ?? "" }
 

@@ -40,7 +40,8 @@ package struct LeaseMeasurement: Sendable {
           subject: "\(use.role), \(use.processes) process\(use.processes == 1 ? "" : "es")",
           measured: use.measured,
           budget: use.budget,
-          passed: use.isWithinBudget
+          passed: use.isWithinBudget,
+          figures: use.figures
         )
       )
     }
@@ -76,7 +77,8 @@ package struct LeaseMeasurement: Sendable {
       measured: "\(connection.answers) answers, \(connection.end ?? "no reset"); retransmissions: "
         + "client \(connection.retransmissions), server \(server)",
       budget: "no reset, no retransmission",
-      passed: connection.end == nil && connection.answers > 0 && connection.retransmissions + server == 0
+      passed: connection.end == nil && connection.answers > 0 && connection.retransmissions + server == 0,
+      figures: ["answers": Double(connection.answers), "retransmissions": Double(connection.retransmissions + server)]
     )
   }
 
@@ -138,7 +140,8 @@ package struct LeaseMeasurement: Sendable {
       measured: "\(percents[1]) % (quartiles \(percents[0]) and \(percents[2]) %); at best "
         + "\(Int(rates.map(\.with).max() ?? 0)) requests a second",
       budget: budget,
-      passed: shares[shares.count / 2] >= 0.97
+      passed: shares[shares.count / 2] >= 0.97,
+      figures: ["throughputPercent": percents[1]]
     )
   }
 

@@ -49,7 +49,8 @@ package struct ProbeMeasurement: Sendable {
             subject: "\(title), \(use.role)",
             measured: use.measured + share,
             budget: kind == nil ? "" : "≤ \(ResourceUse.hundredths(budget)) % by the probes",
-            passed: kind == nil ? nil : added <= budget
+            passed: kind == nil ? nil : added <= budget,
+            figures: use.figures
           )
         )
       }
