@@ -84,7 +84,7 @@ extension ProbeTests {
       #expect(!outcome.isEvidence)
     }
 
-    @Test func aSlowStartIsNoHang() async throws {
+    @Test(.timeLimit(.minutes(1))) func aSlowStartOrALateAnswerIsNoHang() async throws {
       let prober = SilentProber()
       let (stream, continuation) = AsyncStream.makeStream(of: (ProbeKey, ProbeResult).self)
       let runner = ProbeRunner(
@@ -113,6 +113,8 @@ extension ProbeTests {
       while outcome == starting { outcome = try await results.next().outcome }
       #expect(outcome.isSuccess)
       outcome = try await results.next().outcome
+      #expect(outcome == .notAsked("the prober is late"))
+      while outcome == .notAsked("the prober is late") { outcome = try await results.next().outcome }
       #expect(outcome == .notAsked("the prober does not answer"))
       #expect(prober.ends.load(ordering: .sequentiallyConsistent) > 0)
     }

@@ -44,6 +44,7 @@ final class ProberLink {
 
   private static let longestPause = TimeAmount.seconds(1)
   private static let longestStart: TimeAmount = .seconds(5)
+  private static let longestSilence: TimeAmount = .seconds(1)
   private static let longestKill: TimeAmount = .seconds(1)
 
   fileprivate var now: NIODeadline { loop.now }
@@ -79,10 +80,12 @@ final class ProberLink {
 
   /// Kills a prober whose answer is overdue, and returns the reason for the missing answer. The next prober starts only
   /// after this one has exited, because two would hold and release the same votes in etcd.
-  fileprivate func replaceIfHung() -> String {
+  fileprivate func replaceIfHung(askedAt: NIODeadline) -> String {
     guard stream != nil else { return lastCause }
     // On a busy host, startup can outlast a short probe timeout. Killing the prober would not help the next one.
     guard now >= startsUntil else { return "the prober is still starting" }
+    // A prober that is merely busy can miss a short timeout too, and a restart would add to its work.
+    guard now - max(askedAt, startsUntil) >= Self.longestSilence else { return "the prober is late" }
     if let hung: StartedProber = prober.take() {
       hung.end()
       killedAt = now
@@ -158,7 +161,7 @@ final class ProberLink {
   }
 
   private func take(_ message: ProberMessage) {
-    startsUntil = .distantPast
+    startsUntil = min(startsUntil, now)
     switch message {
     case .result(let number, let result):
       pause = .zero
@@ -181,8 +184,8 @@ final class RemoteProbeClient: ProbeClient {
   private let link: ProberLink
   private let report: (ProbeResult) -> Void
   private var number: UInt32 = 0
-  /// Whether an attempt is under way.
-  private var isAsking = false
+  /// When the attempt that is under way began.
+  private var askedAt: NIODeadline?
   private let failsWithoutProber: Bool
   /// When the prober first left an attempt unanswered, or nil if a result has arrived since.
   private var unansweredSince: NIODeadline?
@@ -206,12 +209,12 @@ final class RemoteProbeClient: ProbeClient {
   }
 
   /// The message that requests the current attempt from the prober, or nil if no attempt is pending.
-  fileprivate var question: ProberMessage? { isAsking ? .ask(number, isWatched: onStep != nil) : nil }
+  fileprivate var question: ProberMessage? { askedAt == nil ? nil : .ask(number, isWatched: onStep != nil) }
 
   func ask() {
-    // The scheduler repeats a pending request only after twice the timeout, which means that the prober hangs.
-    if isAsking { return reportSilence(link.replaceIfHung()) }
-    isAsking = true
+    // The scheduler repeats a pending request only after twice the timeout, so the answer is overdue.
+    if let askedAt { return reportSilence(link.replaceIfHung(askedAt: askedAt)) }
+    askedAt = link.now
     if let question { link.send(question) }
   }
 
@@ -221,13 +224,12 @@ final class RemoteProbeClient: ProbeClient {
   func yield() { if unansweredSince == nil { link.send(.yield(number)) } }
 
   fileprivate func take(_ result: ProbeResult) {
-    (isAsking, unansweredSince) = (false, nil)
+    (askedAt, unansweredSince) = (nil, nil)
     report(result)
   }
 
   fileprivate func lost(_ cause: String) {
-    guard isAsking else { return }
-    isAsking = false
+    guard askedAt.take() != nil else { return }
     reportSilence(cause)
   }
 
