@@ -56,6 +56,10 @@ package struct MoveMeasurement: Sendable {
       for round in 0..<count {
         for lab in agents.indices.shuffled() { gaps[lab].append(try measure(move, round, clusters[lab], watches[lab])) }
       }
+      if move == .handover, !count.isMultiple(of: 2) {
+        // A group that was handed to beta would not fail back.
+        for (cluster, watch) in zip(clusters, watches) { _ = try measure(move, count, cluster, watch) }
+      }
       findings += zip(["baton", "baseline"], gaps).map { Self.finding("\(move.rawValue), \($0)", $1) }
       guard gaps.count == 2 else { continue }
       findings.append(Self.finding("\(move.rawValue), difference", zip(gaps[0], gaps[1]).map(-), budget: Self.budget))
