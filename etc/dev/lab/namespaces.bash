@@ -20,8 +20,14 @@ namespace_plug() {
 
 # namespace_delete NAME: kills the processes in a namespace and removes it, if it exists.
 namespace_delete() {
+  local pids
   [ -e "/run/netns/$1" ] || return 0
-  # Some end by themselves meanwhile.
-  ip netns pids "$1" | xargs --no-run-if-empty kill -9 2>/dev/null || true
+  # Agent and guardian restart each other, so a new process can appear between the listing and the kill.
+  for _ in {1..100}; do
+    mapfile -t pids < <(ip netns pids "$1")
+    [ ${#pids[@]} -gt 0 ] || break
+    # Some end by themselves meanwhile.
+    kill -9 "${pids[@]}" 2>/dev/null || true
+  done
   ip netns delete "$1"
 }
