@@ -122,7 +122,7 @@ on_balancer() { "$programs/baton" "${@:2}" --runtime-directory "$work/$1"; }
 
 unplug() {
   ip -n switch link set "$1-eth0" down
-  ip netns pids "$1" | kill_all
+  namespace_kill "$1"
 }
 
 stop_balancer() { comm -12 <(ip netns pids "$1" | sort) <(pgrep -x batond | sort) | xargs kill; }

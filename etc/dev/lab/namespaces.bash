@@ -18,16 +18,22 @@ namespace_plug() {
   ip -n "$3" link set "$4" "${5-up}"
 }
 
-# namespace_delete NAME: kills the processes in a namespace and removes it, if it exists.
-namespace_delete() {
+# namespace_kill NAME: kills the processes in a namespace.
+namespace_kill() {
   local pids
-  [ -e "/run/netns/$1" ] || return 0
   # Agent and guardian restart each other, so a new process can appear between the listing and the kill.
   for _ in {1..100}; do
     mapfile -t pids < <(ip netns pids "$1")
-    [ ${#pids[@]} -gt 0 ] || break
+    [ ${#pids[@]} -gt 0 ] || return 0
     # Some end by themselves meanwhile.
     kill -9 "${pids[@]}" 2>/dev/null || true
   done
+  echo "warning: the processes ${pids[*]} in the namespace $1 have not ended after SIGKILL" >&2
+}
+
+# namespace_delete NAME: kills the processes in a namespace and removes it, if it exists.
+namespace_delete() {
+  [ -e "/run/netns/$1" ] || return 0
+  namespace_kill "$1"
   ip netns delete "$1"
 }
