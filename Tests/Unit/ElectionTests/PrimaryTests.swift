@@ -44,6 +44,17 @@ extension SmallCluster {
     #expect(cluster.masters == [1])
   }
 
+  @Test func `the old primary refuses clients from before its release until there is a new master`() throws {
+    var cluster: SmallCluster = try .database()
+    cluster[2].effects = []
+    cluster.find(replica, on: 2)
+    let release = ["refuseClients", "closeGate", "removeAddresses"]
+    #expect(cluster[2].did("refuseClients", "closeGate", "removeAddresses") == release)
+    cluster.find(primary, on: 1)
+    cluster.run(for: .seconds(1))
+    #expect(cluster[2].effects.contains(.refuseClients(cluster[2].node.settings.groups[0].virtualAddresses, for: nil)))
+  }
+
   @Test func `a second primary that asks for the group, as the first release does, does not get it`() throws {
     var cluster: SmallCluster = try .database()
     var settings: ClusterSettings = cluster[0].node.settings

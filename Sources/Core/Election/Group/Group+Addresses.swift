@@ -169,6 +169,8 @@ extension Group {
   mutating func release(next: Mastership.AfterRelease, _ pass: inout Pass) {
     delivery.cancelDrain()
     delivery.withdraw(settings.virtualAddresses, settings, &pass)
+    // Refusing begins first, because a SYN that arrives between the release and the refusal is lost.
+    reviewRefusal(isServing: false, &pass)
     if case .handOver = next {} else { pass.emit(.closeGate(settings.virtualAddresses)) }
     let operation = remove(settings.virtualAddresses, &pass)
     state.enter(.releasing(operation: operation, next: next, retryAt: nil))

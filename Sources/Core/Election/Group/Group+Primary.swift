@@ -32,10 +32,16 @@ extension Group {
     if primary.polling.review(roles, isAnswering: isAnswering, isFalling: isFalling, &pass) == .over {
       pass.emit(.probeAfresh(group: id, primary.probes))
     }
-    let isHolder: Bool = isMaster
+    let isServing: Bool = if case .releasing = phase { false } else { isMaster }
+    reviewRefusal(isServing: isServing, &pass)
+  }
+
+  /// Starts or stops refusing new connections to the VIPs.
+  mutating func reviewRefusal(isServing: Bool, _ pass: inout Pass) {
+    guard primary.isActive else { return }
     let hasMaster: Bool = !peers.masters(pass.context).isEmpty || election.ping?.isBlocked == true
     let (isUnhealthy, settings) = (probes.fault != nil, settings)
-    primary.refusal.review(isMaster: isHolder, isUnhealthy: isUnhealthy, hasMaster: hasMaster, settings, &pass)
+    primary.refusal.review(isServing: isServing, isUnhealthy: isUnhealthy, hasMaster: hasMaster, settings, &pass)
   }
 
   /// Whether this master's database has become a replica, so that the group is released without a handover.

@@ -7,7 +7,7 @@ import Settings
 
 /// Whether this node refuses new connections to the VIPs that it has released.
 struct VacancyRefusal: Hashable, Codable, Sendable {
-  private var wasMaster = false
+  private var wasServing = false
   private var refused: [VirtualAddress] = []
   private var endsAt: Instant?
 
@@ -17,15 +17,15 @@ struct VacancyRefusal: Hashable, Codable, Sendable {
   private static let announcement: Duration = .milliseconds(250)
 
   mutating func review(
-    isMaster: Bool,
+    isServing: Bool,
     isUnhealthy: Bool,
     hasMaster: Bool,
     _ settings: GroupSettings,
     _ pass: inout Pass
   ) {
-    defer { wasMaster = isMaster }
-    if isMaster || pass.context.isLeaving { return end(&pass) }
-    if wasMaster, isUnhealthy, settings.supports(.announce), settings.vrrp == nil {
+    defer { wasServing = isServing }
+    if isServing || pass.context.isLeaving { return end(&pass) }
+    if wasServing, isUnhealthy, settings.supports(.announce), settings.vrrp == nil {
       (refused, endsAt) = (settings.virtualAddresses, nil)
       pass.emit(.refuseClients(refused, for: Self.limit))
     }
