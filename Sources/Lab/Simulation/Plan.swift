@@ -152,11 +152,17 @@ package struct Plan: Hashable, Sendable {
 
   func manualHosts(for host: Int) -> [Int] { manualFiles[host] ?? manual }
 
+  /// The time between two heartbeats.
+  private var pace: Duration { min(max(interval / beats, .milliseconds(10)), interval) }
+
+  /// Whether the file has a `heartbeat.timeout`, which cannot be shorter than 10 ms.
+  var hasTimeout: Bool {
+    (pace < interval || isTimeoutFixed) && interval * 7 / 4 >= .milliseconds(10) && interval <= .seconds(10)
+  }
+
   /// The configuration file of a host.
   func text(for host: Int) -> String {
     let ping: String = pingsVIP ? "" : ", ping-vip: false"
-    let pace: Duration = min(max(interval / beats, .milliseconds(10)), interval)
-    let hasTimeout: Bool = (pace < interval || isTimeoutFixed) && interval <= .seconds(10)
     let heartbeat: String = hasTimeout ? "\(pace.spelled), timeout: \((interval * 7 / 4).spelled)" : interval.spelled
     var lines = ["cluster: simulated", "key-file: key", "heartbeat: { interval: \(heartbeat)\(ping) }"]
     if startupDelay > .zero { lines.append("startup-delay: \(startupDelay.spelled)") }
