@@ -54,6 +54,6 @@ extension Node {
 
   /// Whether this host has received nothing since a peer fell silent, and so may be the one that is cut off.
   package func mayBeCutOff(from peer: String) -> Bool {
-    sessions.contains { settingsIndex.members.names[$0.node] == peer && $0.traffic.hasReceived != true }
+    sessions.contains { settingsIndex.members.names[$0.node] == peer && !$0.traffic.hasReceived(since: $0.lastHeard) }
   }
 }

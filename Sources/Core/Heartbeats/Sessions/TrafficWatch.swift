@@ -13,6 +13,10 @@ package struct TrafficWatch: Hashable, Codable, Sendable {
   /// Whether this host received frames during the peer's silence; nil while that is unknown.
   package private(set) var hasReceived: Bool?
 
+  /// Whether this host has received frames in this very silence. A peer can be declared dead before the first count,
+  /// while `hasReceived` still describes an earlier silence.
+  package func hasReceived(since lastHeard: Instant?) -> Bool { silence == lastHeard && hasReceived == true }
+
   /// Records that the peer is still silent, which proves that the latest frame count was taken before the network
   /// healed.
   ///
