@@ -16,6 +16,13 @@ struct KeptStateTests {
     #expect(lost == [])
   }
 
+  @Test(arguments: Release.since("0.4.0")) func `so is that of a running master`(release: Release) throws {
+    let (file, damaged) = try StateFile.load(directory: release.path("state/master"))
+    let lost = try losses(of: try release.text("state/master/state.json"), in: file)
+    #expect(damaged == [])
+    #expect(lost == [])
+  }
+
   @Test(arguments: Release.all) func `each record of the journal is read whole`(release: Release) throws {
     let journal = JournalFiles(directory: release.path("state/journal"))
     var search = JournalSearch(.max, matching: EventFilter(), present: [])

@@ -60,7 +60,7 @@ struct Release: Sendable, CustomTestStringConvertible {
   let lines = try String(contentsOf: list, encoding: .utf8).split(separator: "\n").filter { !$0.hasPrefix("#") }
   let versions = Set(lines.map { String($0.prefix { $0 != " " }) })
   #expect(versions == Set(Release.all.map(\.version)))
-  #expect(versions.isSuperset(of: ["0.1.0", "0.2.0", "0.3.0"]))
+  #expect(versions.isSuperset(of: ["0.1.0", "0.2.0", "0.3.0", "0.4.0"]))
 }
 
 /// Does something in a directory that is removed afterwards.

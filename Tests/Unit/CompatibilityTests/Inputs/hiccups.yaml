@@ -1,4 +1,4 @@
-# The keys for a master that is away for a moment, and TLS in a `redis` probe.
+# The keys for a master or a service that is away for a moment, and TLS in a `redis` probe.
 
 cluster: patient
 key-file: /etc/baton/key
@@ -15,3 +15,4 @@ groups:
     ride-through: 7s
     probes:
       redis: { redis: 127.0.0.1:6379, tls: true, verify: false }
+      http: { http: "http://127.0.0.1/", debounce: 2s }
