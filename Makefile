@@ -124,6 +124,11 @@ test-measurements: programs
 	etc/dev/install-dependencies test
 	Tests/measurements .build/release/failover-drill "$(CASES)"
 
+## Shows that plain `make drill` fails with a planted split brain.
+test-split-brain: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/dev/install-dependencies drill
+	Tests/split-brain $(PROGRAMS)
+
 FUZZ_SECONDS = 60
 # Of several -sanitize options the Swift compiler takes the last one alone, so the last must name both.
 FUZZ_FLAGS = --sanitize address --sanitize fuzzer -Xswiftc -sanitize=fuzzer,address
@@ -303,8 +308,9 @@ test-upgrade: programs
 ## Breaks a pair of hosts on this machine and measures the outage. Takes a minute.
 # DRILL passes options on: DRILL=--all adds the long scenarios and takes five minutes, DRILL="--interval 1s" has slower
 # heartbeats, and DRILL="--surroundings all" compares with keepalived behind firewalls, on Docker hosts and so on.
+# Without options it fails only if Baton does. With options the exact budgets apply, unless --lenient is one of them.
 drill:
-	etc/failover-drill $(DRILL)
+	etc/failover-drill $(or $(DRILL),--lenient)
 
 ## Measures virtual services beside keepalived's in a virtual machine. Takes half an hour.
 measure-balancing: $(if $(PACKAGE),,deb)

@@ -37,6 +37,10 @@ struct ScenariosCommand: ParsableCommand {
       this machine, as on machines of their own. Where the machine was late all the same and may be the cause of a miss, \
       the run is repeated, up to five times; then the row is not judged. Two hosts that answer at once are a miss always.
 
+      With --lenient, as in plain `make drill`, a row is missed only for two masters, a client that hangs or is reset \
+      without a move, a missing or needless takeover, or an outage that is 100 ms over its budget and that no stall of \
+      the machine explains. Finer misses are remarks.
+
       With --surroundings there are no budgets for outages. Baton and keepalived run at their defaults, and Baton misses \
       a row if it breaks a connection that keepalived keeps, keeps a client out for over 20 ms longer, has two masters \
       where keepalived has one, or does not serve a client that reconnects from its old port within 200 ms. \
@@ -56,6 +60,9 @@ struct ScenariosCommand: ParsableCommand {
 
   @Flag(help: "Run also the scenarios that last for --duration each.")
   var all = false
+
+  @Flag(help: "Fail only for faults that users would notice, and print finer misses as remarks.")
+  var lenient: Bool = false
 
   @Option(help: "The heartbeat interval, such as 1s, 100ms or 10ms.")
   var interval = Span(duration: ClusterSettings.defaultInterval)
@@ -99,6 +106,11 @@ struct ScenariosCommand: ParsableCommand {
     guard !all || scenarios.isEmpty else { throw ValidationError("--all and --scenario exclude each other.") }
     guard only == nil || against == nil else { throw ValidationError("--only and --against exclude each other.") }
     guard against != .baton else { throw ValidationError("--against takes keepalived.") }
+    guard !lenient || !(resources || surroundings.isChosen || only == .keepalived) else {
+      throw ValidationError(
+        "--lenient does not apply to --resources, --surroundings or --only keepalived; leave it out."
+      )
+    }
     let known: [String] = surroundings.isChosen ? Incident.allCases.map(\.rawValue) : Scenario.allCases.map(\.rawValue)
     if let unknown = scenarios.first(where: { !known.contains($0) }) {
       let mode: String = surroundings.isChosen ? "with" : "without"
@@ -137,6 +149,7 @@ struct ScenariosCommand: ParsableCommand {
   private func drill(_ site: Site) throws(DrillError) -> Int32 {
     var drill = DrillSuite(agents: try agents(in: site.programs))
     drill.judgesFirst = only != .keepalived
+    drill.isLenient = lenient
     let chosen: [Scenario] = scenarios.compactMap(Scenario.init)
     drill.scenarios = all ? Scenario.allCases : chosen.isEmpty ? Scenario.quick : chosen
     drill.interval = interval.duration

@@ -35,7 +35,7 @@ struct ConnectionVerdictTests {
     #expect(verdict == .missed(["1 of 2 connections were reset, though the address stayed"]))
   }
 
-  @Test("A row adds up the connections of its runs, and shows the slowest reset")
+  @Test("A row adds up the connections of its runs")
   func row() throws {
     var result = DrillSuite.Result(
       scenario: .stop,
@@ -47,11 +47,10 @@ struct ConnectionVerdictTests {
       run(ConnectionTally(finished: 3, resets: [.milliseconds(40)], hung: 4)),
       run(ConnectionTally(resets: [.milliseconds(70)], hung: 5)),
     ]
-    result.runs[0].slowestConnection = .milliseconds(900)
     let line: Substring = try #require(
       Report.text([result], interval: Self.interval).split(separator: "\n").first { $0.hasPrefix("stop") }
     )
-    #expect(line.split(separator: " ").suffix(7) == ["3", "2", "70", "ms", "9", "900", "ms"])
+    #expect(line.split(separator: " ").suffix(2) == ["2", "9"])
   }
 
   @Test("Many clients miss their budget by one that hangs, one that is late, or a lost lease")

@@ -22,10 +22,13 @@ package struct Budget: Hashable, Sendable {
   /// but not miss.
   static let runsForMedian = 5
 
+  /// The outage with which a single run is compared.
+  var outage: Duration? { worst ?? median }
+
   /// Judges the runs of a scenario.
   package func verdict(on runs: [Measurement]) -> Verdict {
     guard !runs.isEmpty else { return .notJudged(["it did not run"]) }
-    var missed = runs.flatMap(\.problems) + runs.compactMap(missedConnections)
+    var missed = runs.flatMap(\.problems) + runs.compactMap { hungConnections(in: $0) ?? needlessResets(in: $0) }
     var open: [String] = []
 
     func hold(_ what: String, _ outage: Reading, to allowed: Duration) {
@@ -63,18 +66,24 @@ package struct Budget: Hashable, Sendable {
         }
       }
     }
-    let together = runs.map(\.twoHostsInError).max() ?? .zero
-    if together > twoHosts {
-      missed.append("two hosts answered for \(together.readable(besides: twoHosts)), allowed \(twoHosts.readable)")
-    }
+    if let split = splitBrain(in: runs) { missed.append(split) }
     if !missed.isEmpty { return .missed(missed) }
     return open.isEmpty ? .pass : .notJudged(open)
   }
 
-  /// What a run did to connections that it may not. No lateness of the machine excuses that.
-  private func missedConnections(in run: Measurement) -> String? {
+  func splitBrain(in runs: [Measurement]) -> String? {
+    let together: Duration = runs.map(\.twoHostsInError).max() ?? .zero
+    guard together > twoHosts else { return nil }
+    return "two hosts answered for \(together.readable(besides: twoHosts)), allowed \(twoHosts.readable)"
+  }
+
+  func hungConnections(in run: Measurement) -> String? {
     let tally: ConnectionTally = run.connections
-    if tally.hung > 0, !allowsHanging { return "\(tally.hung) of \(tally.count) connections hung" }
+    return tally.hung > 0 && !allowsHanging ? "\(tally.hung) of \(tally.count) connections hung" : nil
+  }
+
+  func needlessResets(in run: Measurement) -> String? {
+    let tally: ConnectionTally = run.connections
     guard takeovers == 0, run.changes == 0, !tally.resets.isEmpty else { return nil }
     return "\(tally.resets.count) of \(tally.count) connections were reset, though the address stayed"
   }

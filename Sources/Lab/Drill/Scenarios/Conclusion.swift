@@ -19,7 +19,7 @@ extension DrillSuite {
 package struct Conclusion: Sendable {
   /// The exit status: 0 when each row was judged and passed, 1 when one was missed, else 2.
   package let status: Int32
-  /// What came out and what to do now, in a line or two.
+  /// A command that repeats the rows that did not pass, if any, and then the result in one sentence.
   package let text: String
 
   /// - Parameters:
@@ -37,24 +37,26 @@ package struct Conclusion: Sendable {
       }
     }
     let judged = results.count(where: \.isJudged)
-    func names(_ scenarios: [Scenario]) -> String { scenarios.map(\.rawValue).joined(separator: ", ") }
+    let mode: String = results.contains { $0.lenientJudge != nil } ? " --lenient" : ""
     func command(_ scenarios: [Scenario], _ more: String = "") -> String {
-      "etc/failover-drill --no-build --interval \(interval.nanoseconds / 1_000_000)ms"
+      "etc/failover-drill --no-build\(mode) --interval \(interval.nanoseconds / 1_000_000)ms"
         + scenarios.map { " --scenario \($0.rawValue)" }.joined() + more
     }
     if !missed.isEmpty {
       status = 1
       text =
-        "MISSED: \(missed.count) of \(judged) (\(names(missed))). See whether it comes again:\n  "
-        + command(missed, " --repeat 5")
+        "To see whether it happens again:\n  \(command(missed, " --repeat 5"))\n\n"
+        + "The drill failed in \(missed.count) of \(judged) scenarios, for the reasons above."
     } else if !open.isEmpty {
       status = 2
       text =
-        "Nothing was missed, but \(open.count) of \(results.count) could not be judged (\(names(open))). "
-        + "The reasons stand above. Try again when this machine is less busy:\n  " + command(open)
+        "To try again when this machine is less busy:\n  \(command(open))\n\n"
+        + "Nothing was missed, but \(open.count) of \(results.count) rows could not be judged, for the reasons above."
     } else {
       status = 0
-      text = judged == 0 ? "Nothing was held to a budget." : "Passed: all \(judged). There is nothing to do."
+      text =
+        judged == 0
+        ? "Nothing was held to a budget." : "Baton passed \(judged == 1 ? "the scenario" : "all \(judged) scenarios")."
     }
   }
 }

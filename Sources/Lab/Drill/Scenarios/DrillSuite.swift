@@ -13,6 +13,8 @@ package struct DrillSuite {
   package var agents: [any FailoverAgent]
   /// Whether the first agent is judged; a yardstick alone is not.
   package var judgesFirst = true
+  /// Whether `LenientJudge` decides instead of the exact budgets.
+  package var isLenient: Bool = false
   /// The time between two heartbeats.
   package var interval = ClusterSettings.defaultInterval
   /// How often to run each scenario.
@@ -44,12 +46,45 @@ package struct DrillSuite {
     package var obstacle: String?
     /// Whether this agent is held to the budget.
     package let isJudged: Bool
+    /// Nil where the exact budget decides.
+    var lenientJudge: LenientJudge?
+    /// Why runs were discarded and repeated.
+    var repetitions: [String] = []
 
     /// What it amounts to; nil for an agent that is there for comparison.
     package var verdict: Verdict? {
       guard isJudged else { return nil }
       if let obstacle { return .notJudged([obstacle]) }
-      return failures.isEmpty ? budget.verdict(on: runs) : .missed(failures)
+      guard failures.isEmpty else { return .missed(failures) }
+      guard let lenientJudge, !runs.isEmpty else { return budget.verdict(on: runs) }
+      let faults: [String] = runs.flatMap(lenientJudge.faults)
+      return faults.isEmpty ? .pass : .missed(faults)
+    }
+
+    /// Everything that the lenient judge has excused.
+    var remarks: [String] { repetitions + runs.flatMap { lenientJudge?.remarks(on: $0) ?? [] } }
+
+    /// Adds a run. One that the lenient judge doubts is repeated a few times, and the last attempt counts.
+    mutating func add(_ attempt: () -> ScenarioRun.Watched) {
+      var last: ScenarioRun.Watched = attempt()
+      for _ in 0..<DrillSuite.furtherRuns {
+        guard let doubt = doubt(about: last) else { break }
+        repetitions.append("repeated after a stall of \(last.stall.readable): \(doubt)")
+        last = attempt()
+      }
+      switch last.outcome {
+      case .success(let measurement): runs.append(measurement)
+      case .failure(let error): failures.append(error.description)
+      }
+    }
+
+    private func doubt(about run: ScenarioRun.Watched) -> String? {
+      guard let lenientJudge else { return nil }
+      switch run.outcome {
+      case .success(let measurement): return lenientJudge.doubts(about: measurement).first
+      case .failure(let error):
+        return lenientJudge.isDisturbing(run.stall) ? "could not \(error.operation) \(error.object)" : nil
+      }
     }
 
     /// The run that the machine disturbed most, if any.
@@ -74,12 +109,14 @@ package struct DrillSuite {
       var these = agents.enumerated().map { number, agent in
         var budget: Budget = scenario.budget(interval: interval, virtualMAC: virtualMAC)
         budget.allowsHanging = !agent.resetsConnections
+        let isJudged: Bool = number == 0 && judgesFirst
         return Result(
           scenario: scenario,
           agent: agent.name,
           budget: budget,
           obstacle: scenario.obstacle ?? agent.obstacle(to: scenario),
-          isJudged: number == 0 && judgesFirst
+          isJudged: isJudged,
+          lenientJudge: isJudged && isLenient ? LenientJudge(scenario, budget: budget, interval: interval) : nil
         )
       }
       for number in 0..<repeats {
@@ -90,10 +127,7 @@ package struct DrillSuite {
             narrate("  left out: \(obstacle)")
             continue
           }
-          switch exercise(scenario, agent, number, workspace, narrate) {
-          case .success(let measurement): these[index].runs.append(measurement)
-          case .failure(let error): these[index].failures.append(error.description)
-          }
+          these[index].add { exercise(scenario, agent, number, workspace, narrate) }
         }
       }
       repeatUnjudged(&these[0], workspace, narrate)
@@ -112,7 +146,7 @@ package struct DrillSuite {
       guard !result.runs.isEmpty, case .notJudged(let reasons) = result.verdict else { return }
       narrate("  not judged yet: \(reasons.joined(separator: "; "))")
       narrate("\(result.scenario.rawValue), \(result.agent): once more (\(further) of at most \(Self.furtherRuns))")
-      switch exercise(result.scenario, agents[0], result.runs.count, workspace, narrate) {
+      switch exercise(result.scenario, agents[0], result.runs.count, workspace, narrate).outcome {
       case .success(let measurement):
         if let noisiest = result.noisiest {
           result.runs[noisiest] = measurement
@@ -131,7 +165,7 @@ package struct DrillSuite {
     _ number: Int,
     _ workspace: Workspace,
     _ narrate: (String) -> Void
-  ) -> Swift.Result<Measurement, DrillError> {
+  ) -> ScenarioRun.Watched {
     withoutActuallyEscaping(narrate) { narrate in
       var exercise = ScenarioRun(scenario: scenario, agent: agent, interval: interval)
       exercise.duration = duration
@@ -141,15 +175,14 @@ package struct DrillSuite {
       exercise.phase = (Double(number % repeats) + .random(in: 0..<1)) / Double(repeats)
       exercise.fallbackService = fallbackService
       exercise.narrate = { narrate("  " + $0) }
-      do throws(DrillError) {
-        let measurement = try exercise.run(workspace: workspace)
+      let run: ScenarioRun.Watched = exercise.attempt(workspace: workspace)
+      switch run.outcome {
+      case .success(let measurement):
         narrate("  \(measurement.summary)")
         for line in measurement.problems + measurement.logs { narrate("  " + line) }
-        return .success(measurement)
-      } catch {
-        narrate("  could not run: \(error)")
-        return .failure(error)
+      case .failure(let error): narrate("  could not run: \(error)")
       }
+      return run
     }
   }
 }

@@ -14,6 +14,7 @@ package struct JSONReport: Encodable {
     let budget: BudgetEntry?
     let verdict: String?
     let reasons: [String]
+    let remarks: [String]
     let runs: [Run]
   }
 
@@ -30,6 +31,7 @@ package struct JSONReport: Encodable {
     let outage: Double
     let certainOutage: Double
     let standstill: Double
+    let longestStall: Double
     let lostProbes: Int
     let probes: Int
     let twoHosts: Double
@@ -49,7 +51,7 @@ package struct JSONReport: Encodable {
 
   private let schema = 1
   private let interval: Double
-  /// Whether everything was judged and is within its budget.
+  /// Whether everything was judged and has passed.
   package let passed: Bool
   private let scenarios: [Entry]
   private let resources: [ResourceUse]
@@ -100,6 +102,7 @@ package struct JSONReport: Encodable {
       budget: result.isJudged ? budget : nil,
       verdict: verdict,
       reasons: reasons,
+      remarks: result.remarks,
       runs: result.runs.map(run)
     )
   }
@@ -109,6 +112,7 @@ package struct JSONReport: Encodable {
       outage: run.outage.milliseconds,
       certainOutage: run.certainOutage.milliseconds,
       standstill: run.standstill.milliseconds,
+      longestStall: run.longestStall.milliseconds,
       lostProbes: run.lost,
       probes: run.attempts,
       twoHosts: run.twoHosts.milliseconds,

@@ -11,6 +11,8 @@ package struct Measurement: Hashable, Sendable {
   package var certainOutage: Duration
   /// The longest time in which the machine did not run a thread that was due.
   package var standstill: Duration
+  /// Like `standstill`, but including the set-up of a scenario.
+  package var longestStall: Duration
   /// The time from the fault to the first answer that the client had of the second host; nil when it had none.
   package var arrival: Duration?
   /// How many attempts of the client failed.
@@ -61,6 +63,7 @@ package struct Measurement: Hashable, Sendable {
     outage = longest.measured
     certainOutage = longest.certain
     standstill = machine.longest
+    longestStall = machine.longest
     lost = client.lost
     attempts = client.attempts.count
     twoHosts = answers.twoHosts

@@ -1,4 +1,5 @@
-// The drill's report as text: one row for each agent and scenario, then the missed budgets.
+// The drill's report as text: one row for each agent and scenario, then the missed budgets. The table fits 100
+// columns; the progress messages and the JSON have further figures.
 
 import Base
 
@@ -10,30 +11,28 @@ package enum Report {
   package static func text(_ results: [DrillSuite.Result], interval: Duration) -> String {
     var table = TextTable(
       header: [
-        "scenario", "agent", "client outage", "worst", "lost probes", "two hosts", "takeovers", "finished", "reset",
-        "within", "hung", "slowest new", "budget", "verdict",
+        "scenario" + (results.first.map { " (\($0.agent))" } ?? ""), "outage", "worst", "budget", "two hosts",
+        "takeovers",
+        "reset", "hung", "verdict",
       ],
-      rightAligned: [2, 3, 4, 5, 6, 7, 8, 9, 10, 11]
+      rightAligned: Set(1...7)
     )
+    if results.allSatisfy({ $0.runs.count <= 1 }) { table.hide(["worst"]) }
     var scenario: Scenario?
     for result in results {
-      table.add([result.scenario == scenario ? "" : result.scenario.rawValue] + cells(of: result))
+      table.add([result.scenario == scenario ? "  " + result.agent : result.scenario.rawValue] + cells(of: result))
       scenario = result.scenario
     }
     var lines = table.lines
     let remarks = results.flatMap(remarks)
     if !remarks.isEmpty { lines += [""] + remarks }
-    let runs = results.flatMap(\.runs)
-    let noise = runs.map(\.noise).max() ?? .zero
-    let slowest = runs.map(\.slowestAnswer).max() ?? .zero
+    let stall: Duration = results.flatMap(\.runs).map(\.longestStall).max() ?? .zero
     lines += [
       "",
-      "Outage: the longest time in which no attempt to get an answer succeeded (median of the runs, and the worst).",
-      "Two hosts: how long two hosts answered for the address (the worst run; ≥ to its end).",
-      "Finished, reset, hung: what became of \(ResetWatch.count) idle connections in each run. Within: from the fault "
-        + "to the last reset.",
-      "Slowest new: the longest that a new connection took; TCP repeats a lost SYN after a second.",
-      "The drill's own noise: the client was at most \(noise.readable) late, the slowest answer took \(slowest.readable).",
+      "Outage: the longest time in which no new connection was served; of several runs, the median.",
+      "Two hosts: how long both answered for the VIP, as a pair does in a partition (≥: to the run's end).",
+      "Reset, hung: what became of the \(ResetWatch.count) idle connections of each run. The others survived.",
+      "The longest stall of this machine was \(stall.readable).",
       "",
       Conclusion(results, interval: interval).text,
     ]
@@ -42,24 +41,19 @@ package enum Report {
 
   private static func cells(of result: DrillSuite.Result) -> [String] {
     guard !result.runs.isEmpty else {
-      let blanks: [String] = Array(repeating: "", count: 10)
-      return [result.agent, result.failures.isEmpty ? "n/a" : "failed"] + blanks + [result.verdict?.word ?? ""]
+      let blanks: [String] = Array(repeating: "", count: 6)
+      return [result.failures.isEmpty ? "n/a" : "failed"] + blanks + [result.verdict?.word ?? ""]
     }
     let runs = result.runs
     let tallies: [ConnectionTally] = runs.map(\.connections)
     return [
-      result.agent,
       runs.map(\.outage).median.readable,
       (runs.map(\.outage).max() ?? .zero).readable,
-      String(runs.map(\.lost).max() ?? 0),
+      result.isJudged ? result.budget.outage?.readable ?? "" : "",
       twoHosts(runs),
       String(runs.map(\.takeovers).max() ?? 0),
-      String(tallies.map(\.finished).reduce(0, +)),
       String(tallies.map(\.resets.count).reduce(0, +)),
-      tallies.compactMap(\.slowestReset).max()?.readable ?? "",
       String(tallies.map(\.hung).reduce(0, +)),
-      (runs.map(\.slowestConnection).max() ?? .zero).readable,
-      result.isJudged ? result.budget.summary : "",
       result.verdict?.word ?? "",
     ]
   }
@@ -74,5 +68,6 @@ package enum Report {
       return result.failures.map { "failed \(result.scenario.rawValue), \(result.agent): \($0)" }
     }
     return verdict.reasons.map { "\(verdict.word) \(result.scenario.rawValue): \($0)" }
+      + result.remarks.map { "remark on \(result.scenario.rawValue): \($0)" }
   }
 }

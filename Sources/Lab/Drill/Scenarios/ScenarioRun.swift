@@ -36,6 +36,26 @@ package struct ScenarioRun {
   ///
   /// - Throws: When the lab could not be built or the agents did not start: there is nothing to judge then.
   package func run(workspace: Workspace) throws(DrillError) -> Measurement {
+    try attempt(workspace: workspace).outcome.get()
+  }
+
+  /// The outcome of a run, and the machine's longest stall, which may explain a failed set-up.
+  typealias Watched = (outcome: Result<Measurement, DrillError>, stall: Duration)
+
+  /// Runs it, and watches the machine from the start of the set-up.
+  func attempt(workspace: Workspace) -> Watched {
+    var processors: ProcessorWatch?
+    do throws(DrillError) {
+      let watch = try ProcessorWatch(before: scenario == .stress ? Precedence.realtimeAgents : Precedence.hosts)
+      processors = watch
+      let measurement: Measurement = try run(workspace: workspace, processors: watch)
+      return (.success(measurement), measurement.longestStall)
+    } catch {
+      return (.failure(error), (try? processors?.stop().longest) ?? .zero)
+    }
+  }
+
+  private func run(workspace: Workspace, processors: ProcessorWatch) throws(DrillError) -> Measurement {
     var plan = ClusterPlan(interval: interval)
     plan.preempt = scenario.preempt
     plan.virtualMAC = virtualMAC
@@ -63,8 +83,7 @@ package struct ScenarioRun {
     let waiting: ResetWatch = try settleWithClients(cluster)
     defer { waiting.end() }
     let promisesResets: Bool = agent.resetsConnections
-    let processors = try ProcessorWatch(before: plan.realtime ? Precedence.realtimeAgents : Precedence.hosts)
-    defer { _ = try? processors.stop() }
+    let settled: Instant = MonotonicClock.now
     try cluster.startClient(awaitsLateHandshakes: true)
     MonotonicClock.sleep(for: .milliseconds(200))
     if promisesResets, scenario.isUnannounced { awaitReplication(of: waiting, cluster) }
@@ -89,8 +108,9 @@ package struct ScenarioRun {
       // The window includes the last answer before the fault, since the next one may already be the successor's.
       answers: answers.within(begin - answers.period..<end),
       partition: partition,
-      machine: machine
+      machine: Lateness(machine.spans.filter { $0.upperBound > settled })
     )
+    measurement.longestStall = machine.longest
     measurement.arrival = client.firstAnswer(of: cluster.beta.number, after: begin).map { $0 - begin }
     if scenario.budget(interval: interval).takeovers == 0 {
       measurement.stateChanges = abs(cluster.agent.stateChanges(on: cluster.alpha) - changes)
