@@ -107,17 +107,18 @@ package enum ProcessTable {
 
   /// Ends processes that may start others, or each other again: all are stopped before any is killed.
   ///
-  /// - Parameter members: Lists the processes. It is called until no new one appears and all have stopped.
+  /// - Parameter members: Lists the processes, parents first. It is called until no new one appears and all have stopped.
   package static func end(_ members: () -> [ProcessIdentity]) {
-    var stopped: Set<ProcessIdentity> = []
+    var stopped: [ProcessIdentity] = []
     _ = MonotonicClock.wait(atMost: .seconds(1)) {
       let found = members()
-      let new = found.filter { stopped.insert($0).inserted }
+      let new = found.filter { !stopped.contains($0) }
+      stopped += new
       for process in new { process.signal(SIGSTOP) }
       // A new process may have forked just before it stopped. Stopped (T), traced (t), dead (Z, X) or gone.
       return new.isEmpty && found.allSatisfy { process in state(of: process.pid).map { "TtZX".contains($0) } ?? true }
     }
-    for process in stopped { process.signal(SIGKILL) }
+    stopped.kill()
   }
 
   private static var pids: [pid_t] { Files.names(in: "/proc").compactMap { pid_t($0) } }
