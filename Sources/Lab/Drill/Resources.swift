@@ -97,6 +97,17 @@ package struct ResourceUse: Encodable, Sendable {
     return (used / Double((MonotonicClock.now - began).nanoseconds) * 100, Double(memory) / 1_024)
   }
 
+  /// The CPU use of master and backup in each cluster during one common window, in percent of a core.
+  static func percentages<Plan>(of clusters: [Cluster<Plan>], during window: Duration) -> [[Double]] {
+    let families: [[[ProcessIdentity]]] = clusters.map { $0.orderedDaemons.map(\.family) }
+    let began: Instant = MonotonicClock.now
+    let before: [[UInt64]] = families.map { $0.map(processorTime) }
+    MonotonicClock.sleep(for: window)
+    let after: [[UInt64]] = families.map { $0.map(processorTime) }
+    let span = Double((MonotonicClock.now - began).nanoseconds)
+    return zip(after, before).map { zip($0, $1).map { Double($0 &- $1) / span * 100 } }
+  }
+
   /// The processor time that processes have used, in nanoseconds.
   static func processorTime(of family: [ProcessIdentity]) -> UInt64 {
     family.reduce(0) { $0 + ProcessTable.processorTime(of: $1.pid) }

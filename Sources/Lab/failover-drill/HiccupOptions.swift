@@ -14,7 +14,7 @@ struct HiccupOptions: ParsableArguments {
   @Option(name: .customLong("length"), help: "With hiccups: in place of 300ms, 1s and 2500ms; may be repeated.")
   var lengths: [Span] = []
 
-  @Flag(name: .customLong("no-keepalived"), help: "With hiccups: leave out the rows of keepalived.")
+  @Flag(name: .customLong("no-keepalived"), help: "With hiccups and load: leave out the rows of keepalived.")
   var omitsKeepalived: Bool = false
 
   @Option(help: "With hiccups: inject nothing, and keep the connections open for this long, such as 1h.")

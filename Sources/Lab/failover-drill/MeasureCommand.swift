@@ -43,16 +43,16 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "How long each measurement of throughput lasts.")
   var round = Span(duration: .seconds(1))
 
-  @Option(help: "How long the use of resources is measured.")
+  @Option(help: "How long the use of resources is measured. With load: how long a service stays full.")
   var duration = Span(duration: .seconds(60))
 
   @Option(help: "The directory of another build to compare with.")
   var baseline: String?
 
-  @Option(help: "With connections: how many, in place of 10000 and 100000; may be repeated.")
+  @Option(help: "With connections and load: how many, in place of the usual numbers; may be repeated.")
   var connections: [Int] = []
 
-  @Option(help: "With connections: how long each processor time is measured.")
+  @Option(help: "With connections and load: how long each processor time is measured.")
   var window = Span(duration: .seconds(10))
 
   @Option(help: "With drain and moves: how many handovers.")
@@ -71,7 +71,8 @@ struct MeasureCommand: ParsableCommand {
   var parts: [ServiceMeasurement.Part] = []
 
   @Option(
-    help: "How often each event is measured. (default: services, quorum, vrrp 11; routed 1; hiccups 5 power-offs)"
+    help:
+      "How often each event is measured. (default: services, quorum, vrrp 11; routed 1; hiccups 5 power-offs; load 5)"
   )
   var runs: Int?
 
@@ -118,6 +119,8 @@ struct MeasureCommand: ParsableCommand {
 
   @OptionGroup var hiccups: HiccupOptions
 
+  @OptionGroup var load: LoadOptions
+
   @OptionGroup var siteOptions: SiteOptions
 
   private static let defaultRuns: Int = 11
@@ -141,6 +144,9 @@ struct MeasureCommand: ParsableCommand {
     guard moves > 0, operations > 0 else { throw ValidationError("--moves and --operations must be at least 1.") }
     guard ClusterSettings.intervalRange.contains(interval.duration) else {
       throw ValidationError("--interval must be between 5ms and 60s.")
+    }
+    guard subject != .load || interval.duration == ClusterSettings.defaultInterval else {
+      throw ValidationError("load runs each product with its defaults; leave out --interval.")
     }
   }
 
@@ -181,6 +187,7 @@ struct MeasureCommand: ParsableCommand {
     case .connections: try resets(site, narrate)
     case .drain: try drains(site, narrate)
     case .memory: try memory(site, narrate)
+    case .load: try traffic(site, narrate)
     case .moves:
       try MoveMeasurement(
         directory: site.programs,
@@ -203,6 +210,17 @@ struct MeasureCommand: ParsableCommand {
     measurement.pace = pace.duration
     measurement.duration = duration.duration
     measurement.fallbackService = site.fallbackService
+    return try measurement.run(workspace: site.workspace, narrate: narrate)
+  }
+
+  private func traffic(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var measurement: LoadMeasurement =
+      try load.measurement(baseline: baseline, omitsKeepalived: hiccups.omitsKeepalived, site, narrate)
+    if !connections.isEmpty { measurement.sizes = connections }
+    if let runs { measurement.runs = runs }
+    measurement.duration = duration.duration
+    measurement.round = round.duration
+    measurement.window = window.duration
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 

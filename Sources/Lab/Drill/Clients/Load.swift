@@ -9,13 +9,15 @@ import Testbed
 package struct Load {
   /// How the connections are used.
   package enum Pattern {
-    /// Thousands of idle connections to the IPv4 VIP, which only alpha serves.
-    case idle(count: Int)
+    /// Thousands of idle connections to an IPv4 address, which only alpha serves.
+    case idle(count: Int, to: String = Lab.virtualAddress)
     /// A stream of new connections that behave like programs: they wait for retransmissions, and give up after 3 s.
     case mixed(to: String = Lab.virtualAddress)
     /// Connections that stay open without a timeout and check every byte; `perAddress` of them go to each address.
     /// With several `turns` only one share of them is active at each tick, which saves CPU time.
     case checked(to: [String], turns: Int = 1)
+    /// Clients of the hosts' own web servers. They have no timeout, and connect again when a connection ends.
+    case web(WebRequest, clients: Int)
   }
 
   /// The behaviour of one connection.
@@ -63,10 +65,10 @@ package struct Load {
   package init<Plan>(_ pattern: Pattern, in cluster: Cluster<Plan>) throws(DrillError) where Plan.Net == Lab {
     guard Tool.find("python3") != nil else { throw DrillError("find", "python3", "not installed") }
     switch pattern {
-    case .idle(let count):
+    case .idle(let count, let address):
       self.count = count
       for (number, first) in stride(from: 0, to: count, by: Self.perProcess).enumerated() {
-        let arguments: [String] = [Lab.virtualAddress, "\(700 + number)", "\(min(Self.perProcess, count - first))"]
+        let arguments: [String] = [address, "\(700 + number)", "\(min(Self.perProcess, count - first))"]
         try start(Self.idleProgram, arguments, servedBy: [cluster.alpha], in: cluster)
       }
     case .mixed(let address):
@@ -75,6 +77,9 @@ package struct Load {
     case .checked(let addresses, let turns):
       count = Self.perAddress * addresses.count
       try start(Self.checkedProgram, ["\(Self.perKind)", "\(turns)"] + addresses, servedBy: cluster.hosts, in: cluster)
+    case .web(let request, let count):
+      self.count = count
+      try start(Self.webProgram, [Lab.virtualAddress, request.rawValue, "\(count)"], servedBy: [], in: cluster)
     }
   }
 
@@ -94,7 +99,7 @@ package struct Load {
   /// Whether every connection has ended.
   var haveAllEnded: Bool { clients.allSatisfy { Self.lines(of: $0).last == "done" } }
 
-  /// Asks the patterns `mixed` and `checked` to complete their connections, and waits for that. A connection that hangs
+  /// Asks the patterns `mixed`, `checked` and `web` to complete their connections, and waits for that. A connection that hangs
   /// without a timeout is missing from the result.
   ///
   /// - Parameter timeout: The default covers TCP's next retransmission after an interruption of 3 s.
@@ -123,6 +128,23 @@ package struct Load {
   func tally(since moment: Instant) -> ConnectionTally {
     let resets: [Duration] = ends.map { max($0.time - moment, .zero) }
     return ConnectionTally(resets: resets, hung: count - resets.count)
+  }
+
+  /// Reads the reports of the pattern `web`. Throws if its program has died, since the counts would be too low.
+  func webLog() throws(DrillError) -> WebLog {
+    let lines: [Substring] = clients.flatMap(Self.lines)
+    guard clients.allSatisfy(\.isRunning) else {
+      throw DrillError("run", "the clients", "they ended: " + lines.suffix(3).joined(separator: "\n"))
+    }
+    let rows: [[Int]] = lines.map { $0.split(separator: " ").compactMap { Int($0) } }.filter { $0.count == 6 }
+    guard let last = rows.last else { throw DrillError("run", "the clients", "they report nothing") }
+    let seconds: [(served: Int, shutOut: Int)] = rows.map { ($0[0], $0[1]) }
+    return WebLog(seconds: seconds, served: last[2], broken: last[3], left: last[4], open: last[5])
+  }
+
+  /// Has the served clients of the pattern `web` close their connections one by one. New clients take their place.
+  func leave() {
+    for client in clients { client.signal(SIGUSR2) }
   }
 
   /// Kills clients and servers.

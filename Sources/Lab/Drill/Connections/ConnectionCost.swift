@@ -34,7 +34,7 @@ struct ConnectionCost {
     narrate("connections: processor time at rest, for \(window.readable)")
     // Agents announce for a few seconds after a takeover.
     MonotonicClock.sleep(for: .seconds(6))
-    let idle: [[Double]] = percentages(of: [own, other])
+    let idle: [[Double]] = ResourceUse.percentages(of: [own, other], during: window)
     // One after the other: all namespaces share the kernel's table of sockets, and a listing walks through all of it.
     var loaded: [[Double]] = []
     for cluster in [own, other] {
@@ -42,23 +42,12 @@ struct ConnectionCost {
       let crowd = try Load(.idle(count: Self.connections), in: cluster)
       defer { crowd.end() }
       MonotonicClock.sleep(for: ConnectionTally.replicatedAge)
-      loaded += percentages(of: [cluster])
+      loaded += ResourceUse.percentages(of: [cluster], during: window)
     }
     return [
       finding("at rest", idle[0], beside: idle[1], allowed: 0.2),
       finding("with \(Self.connections)", loaded[0], beside: loaded[1], allowed: 3),
     ]
-  }
-
-  /// The CPU use of master and backup in each cluster during one common window, in percent of a core.
-  private func percentages(of clusters: [Cluster<ClusterPlan>]) -> [[Double]] {
-    let families: [[[ProcessIdentity]]] = clusters.map { $0.orderedDaemons.map(\.family) }
-    let began: Instant = MonotonicClock.now
-    let before: [[UInt64]] = families.map { $0.map(ResourceUse.processorTime) }
-    MonotonicClock.sleep(for: window)
-    let after: [[UInt64]] = families.map { $0.map(ResourceUse.processorTime) }
-    let span = Double((MonotonicClock.now - began).nanoseconds)
-    return zip(after, before).map { zip($0, $1).map { Double($0 &- $1) / span * 100 } }
   }
 
   private func finding(_ load: String, _ own: [Double], beside other: [Double], allowed: Double) -> Finding {

@@ -133,7 +133,7 @@ package struct ConnectionMeasurement: Sendable {
     return MonotonicClock.now
   }
 
-  private static func dropInvalidPackets(in namespace: String) throws(DrillError) {
+  static func dropInvalidPackets(in namespace: String) throws(DrillError) {
     let rules: String = """
       table inet filter {
         chain input { type filter hook input priority 0; ct state invalid drop; }

@@ -112,7 +112,7 @@ package struct LeaseMeasurement: Sendable {
 
   private func throughput(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> Finding {
     let (subject, budget) = ("throughput with the gate", "≥ 97 % of without it")
-    guard let wrk = Tool.find("wrk") else {
+    guard Tool.find("wrk") != nil else {
       return Finding(subject: subject, measured: "wrk is not installed", budget: budget, passed: nil)
     }
     var rates: [(with: Double, without: Double)] = []
@@ -124,8 +124,8 @@ package struct LeaseMeasurement: Sendable {
       for number in 0..<min(Self.roundsPerLab, rounds - rates.count) {
         // The two clusters alternate in going first, so that other load on the machine affects both alike.
         let isFirst = number.isMultiple(of: 2)
-        let first = try rate(wrk, isFirst ? with : without)
-        let second = try rate(wrk, isFirst ? without : with)
+        let first = try (isFirst ? with : without).lab.requestRate(for: round)
+        let second = try (isFirst ? without : with).lab.requestRate(for: round)
         let (on, off) = isFirst ? (first, second) : (second, first)
         narrate("lease: \(Int(on)) requests a second with the gate, \(Int(off)) without")
         rates.append((on, off))
@@ -143,19 +143,6 @@ package struct LeaseMeasurement: Sendable {
       passed: shares[shares.count / 2] >= 0.97,
       figures: ["throughputPercent": percents[1]]
     )
-  }
-
-  /// How many requests a second the service of a cluster answers.
-  private func rate(_ wrk: String, _ cluster: Cluster<ClusterPlan>) throws(DrillError) -> Double {
-    let said = try Tool.run([
-      "ip", "netns", "exec", cluster.lab.clientNamespace, wrk, "--threads", "1", "--connections", "32",
-      "--duration", "\(max(round.nanoseconds / 1_000_000_000, 1))s", "http://\(Lab.virtualAddress)/",
-    ])
-    let line = said.split(separator: "\n").first { $0.hasPrefix("Requests/sec:") }
-    guard let rate = line?.split(separator: " ").last.flatMap({ Double($0) }), rate > 0 else {
-      throw DrillError("measure throughput with", wrk, said)
-    }
-    return rate
   }
 
   private static func tenths(_ value: Double) -> Double { (value * 10).rounded() / 10 }

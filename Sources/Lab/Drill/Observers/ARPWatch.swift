@@ -92,7 +92,7 @@ package final class ARPWatch: Sendable {
   private let questions = Mutex<[AnswerLog.Question]>([])
   private let stopping = Atomic<Bool>(false)
   private let worker = Mutex<Worker?>(nil)
-  private let period: Duration = .milliseconds(5)
+  private let period: Duration
   /// A move of an address takes two changes of a kernel's table and a datagram between them, more than this; an answer
   /// in an idle lab takes a tenth of it.
   private static let prompt: Duration = .microseconds(250)
@@ -102,7 +102,8 @@ package final class ARPWatch: Sendable {
   /// Starts asking.
   ///
   /// - Parameter oneByOne: Whether each host is asked by itself, because their answers look the same.
-  package init(in lab: Lab, oneByOne: Bool = false) throws(DrillError) {
+  package init(in lab: Lab, oneByOne: Bool = false, period: Duration = .milliseconds(5)) throws(DrillError) {
+    self.period = period
     let hardwareAddresses = lab.hosts.map(\.hardwareAddress)
     let ports = oneByOne ? lab.hosts.map { $0.ports[0] } : []
     let worker = try Worker(in: lab.networkSwitch.namespace, realtimePriority: Precedence.bystander) {

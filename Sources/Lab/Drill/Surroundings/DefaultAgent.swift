@@ -58,8 +58,16 @@ extension Keepalived: DefaultAgent {
   func startWithDefaults(on host: Host, in site: SurroundedLab, probes: Bool) throws(DrillError) -> ChildProcess {
     let script: String = host.directory + "/probe"
     try Files.write("exec 3<>/dev/tcp/\(site.serviceAddress)/\(Service.port)\n", to: script)
-    let probe = "global_defs {\n  script_user root\n}\nvrrp_script service {\n  script \"/bin/bash \(script)\"\n}\n"
-    let instances: [String] = site.sides.enumerated().map { number, side in
+    let text: String = Self.defaults(of: host, sides: site.sides, check: probes ? "/bin/bash \(script)" : nil)
+    return try start(text, on: host, in: site.lab)
+  }
+
+  /// A file with only what is required, and the command that checks the service, if any.
+  static func defaults(of host: Host, sides: [SurroundedLab.Side], check: String?) -> String {
+    let script: String? = check.map {
+      "global_defs {\n  script_user root\n}\nvrrp_script service {\n  script \"\($0)\"\n}\n"
+    }
+    let instances: [String] = sides.enumerated().map { number, side in
       """
       vrrp_instance \(ClusterPlan.groupName(number)) {
         interface \(side.interface)
@@ -68,11 +76,11 @@ extension Keepalived: DefaultAgent {
         virtual_ipaddress {
           \(side.address)/\(Lab.prefixLength)
         }
-        \(probes ? "track_script {\n    service\n  }" : "")
+        \(check != nil ? "track_script {\n    service\n  }" : "")
       }
 
       """
     }
-    return try start((probes ? probe : "") + instances.joined(), on: host, in: site.lab)
+    return (script ?? "") + instances.joined()
   }
 }

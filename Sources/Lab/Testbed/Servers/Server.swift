@@ -147,9 +147,18 @@ package enum Server: String, CaseIterable, Sendable {
     ]
   }
 
+  /// Further directives for two blocks of nginx's configuration.
+  package typealias NginxAdditions = (http: String, server: String)
+
   /// One process only: with a master and workers nginx would change users, which a user namespace does not allow.
   /// Nothing is logged, since a log line for each of a thousand requests a second would be measured too.
-  private func nginxCommand(_ nginx: String, on host: Host, name: String) throws(DrillError) -> [String] {
+  package func nginxCommand(
+    _ nginx: String,
+    on host: Host,
+    name: String,
+    limit: Int = 4_096,
+    adding additions: NginxAdditions = ("", "")
+  ) throws(DrillError) -> [String] {
     let directory = directory(on: host)
     let path = directory + "/nginx.conf"
     let speaksTLS = self == .nginxTLS || self == .nginxExpiring
@@ -163,7 +172,7 @@ package enum Server: String, CaseIterable, Sendable {
       master_process off;
       pid \(directory)/nginx.pid;
       error_log \(directory)/nginx-error.log crit;
-      events { worker_connections 4096; }
+      events { worker_connections \(limit); }
       http {
         access_log off;
         client_body_temp_path \(directory)/body;
@@ -174,10 +183,12 @@ package enum Server: String, CaseIterable, Sendable {
         keepalive_requests 1000000;
         keepalive_timeout 75s;
         default_type text/plain;
+        \(additions.http)
         server {
           listen 0.0.0.0:\(port)\(options);
           \(access("/proc/net/if_inet6", F_OK) == 0 ? "listen [::]:\(port) ipv6only=on\(options);" : "")
           \(certificate)
+          \(additions.server)
           location = / { return 200 "\(name)\\n"; }
           location /slow/ { alias \(directory)/; limit_rate 2k; }
           location = /health {

@@ -1,0 +1,177 @@
+// Runs the rows of `failover-drill measure load`: those that count events side by side, and those that need the processor alone.
+
+import Base
+import Synchronization
+import Testbed
+
+/// Measures some contenders in front of real servers under traffic.
+package struct LoadMeasurement: Sendable {
+  private let contenders: [LoadContender]
+  package var situations: [LoadSituation] = LoadSituation.allCases
+  /// How long a service stays full.
+  package var duration: Duration = .seconds(60)
+  /// How often each throughput is measured, and for how long.
+  package var runs: Int = 5
+  package var round: Duration = .seconds(1)
+  /// The numbers of idle connections, and how long the processor time is measured with each.
+  package var sizes: [Int] = [100_000]
+  package var window: Duration = .seconds(10)
+
+  package init(contenders: [LoadContender]) {
+    self.contenders = contenders
+  }
+
+  package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var programs: [String] = ["nginx", "python3"]
+    if situations.contains(where: \.hasProxy) { programs.append("haproxy") }
+    if situations.contains(where: { $0.family == .throughput }) { programs.append("wrk") }
+    if let missing = programs.first(where: { Tool.find($0) == nil }) {
+      throw DrillError("find", missing, "not installed; run etc/dev/install-dependencies test")
+    }
+    var findings: [Finding] = []
+    // Each row shows at once, so that a later error does not lose it.
+    func report(_ finding: Finding) {
+      narrate("\(finding.subject): \(finding.measured)")
+      findings.append(finding)
+    }
+    for family in LoadSituation.Family.allCases {
+      let chosen: [LoadSituation] = situations.filter { $0.family == family }
+      guard !chosen.isEmpty else { continue }
+      narrate("load: " + chosen.map(\.rawValue).joined(separator: ", "))
+      switch family {
+      case .full, .fullFails, .busy: try sideBySide(chosen, workspace, report)
+      case .throughput: for situation in chosen { try throughput(situation, workspace).forEach(report) }
+      case .cpu:
+        for situation in chosen {
+          for size in sizes {
+            // The variants concern only a product that looks at connections.
+            for contender in contenders where situation == .idle || contender.agent.resetsConnections {
+              report(try cost(situation, of: contender, size: size, workspace))
+            }
+          }
+        }
+      }
+    }
+    return findings
+  }
+
+  /// Builds a settled cluster for each contender in each situation. The caller tears down their labs.
+  private func prepare(_ situations: [LoadSituation], _ workspace: Workspace) throws(DrillError) -> [Cluster<LoadSetup>]
+  {
+    var clusters: [Cluster<LoadSetup>] = []
+    do throws(DrillError) {
+      for situation in situations {
+        for contender in contenders {
+          clusters.append(try Cluster(situation, contender, workspace: workspace, number: clusters.count))
+        }
+      }
+      // Building a lab could stall a daemon, whose timeout would then grow.
+      for cluster in clusters { try cluster.startDaemons() }
+      for cluster in clusters { try cluster.settle() }
+    } catch {
+      Self.remove(clusters)
+      throw error
+    }
+    return clusters
+  }
+
+  /// Leaves servers and clients to their lab, since `Cluster.tearDown` searches /proc several times for each.
+  private static func remove(_ clusters: [Cluster<LoadSetup>]) {
+    for cluster in clusters { _ = try? cluster.watch?.stop() }
+    for daemon in clusters.flatMap(\.orderedDaemons) { daemon.end() }
+    for cluster in clusters { cluster.lab.tearDown() }
+  }
+
+  private func sideBySide(_ situations: [LoadSituation], _ workspace: Workspace, _ report: (Finding) -> Void)
+    throws(DrillError)
+  {
+    let clusters: [Cluster<LoadSetup>] = try prepare(situations, workspace)
+    defer { Self.remove(clusters) }
+    let findings = Mutex<[Int: Finding]>([:])
+    var workers: [Worker] = []
+    for (number, cluster) in clusters.enumerated() {
+      // Safe, since only the worker uses the cluster until it is joined.
+      nonisolated(unsafe) let run = TrafficRun(cluster: cluster, duration: duration)
+      // Clients that all started at once would stall the daemons.
+      MonotonicClock.sleep(for: .milliseconds(250))
+      workers.append(
+        try Worker { () throws(DrillError) in
+          let finding: Finding = try run.run()
+          findings.withLock { $0[number] = finding }
+        }
+      )
+    }
+    var failure: DrillError?
+    for (number, worker) in workers.enumerated() {
+      do throws(DrillError) { try worker.join() } catch { failure = failure ?? error }
+      if let finding = findings.withLock({ $0[number] }) { report(finding) }
+    }
+    if let failure { throw failure }
+  }
+
+  /// The contenders take turns, since the speed of the machine varies.
+  private func throughput(_ situation: LoadSituation, _ workspace: Workspace) throws(DrillError) -> [Finding] {
+    let clusters: [Cluster<LoadSetup>] = try prepare([situation], workspace)
+    defer { Self.remove(clusters) }
+    let keepsAlive: Bool = situation == .keepAlive
+    var rates: [[Double]] = clusters.map { _ in [] }
+    for run in 0..<runs {
+      for turn in clusters.indices.map({ ($0 + run) % clusters.count }) {
+        rates[turn].append(try clusters[turn].lab.requestRate(for: round, keepsAlive: keepsAlive))
+      }
+    }
+    var findings: [Finding] = []
+    for (cluster, sorted) in zip(clusters, rates.map { $0.sorted() }) {
+      let opened: Int = try cluster.number(after: "TcpPassiveOpens", from: "nstat -asz TcpPassiveOpens")
+      guard keepsAlive == (Double(opened) < sorted.reduce(0, +) / 2) else {
+        throw cluster.failure("bring about", situation.rawValue, "the master accepted \(opened) connections")
+      }
+      let median: Double = (sorted[runs / 2] + sorted[(runs - 1) / 2]) / 2
+      let moves: Int = cluster.moves.count
+      let text: String = "\(Int(median)) requests/s (\(Int(sorted[0])) to \(Int(sorted[runs - 1]))), \(moves) moves"
+      let figures: [String: Double] = ["requestsPerSecond": median, "moves": Double(moves)]
+      findings.append(cluster.agent.finding(in: situation, text, figures: figures))
+    }
+    return findings
+  }
+
+  /// No other lab may exist meanwhile: all namespaces share the kernel's table of sockets, which a listing walks.
+  private func cost(_ situation: LoadSituation, of contender: LoadContender, size: Int, _ workspace: Workspace)
+    throws(DrillError) -> Finding
+  {
+    let cluster = try Cluster(situation, contender, workspace: workspace)
+    defer { Self.remove([cluster]) }
+    for host in cluster.hosts where situation == .idleConntrack {
+      try ConnectionMeasurement.dropInvalidPackets(in: host.namespace)
+    }
+    try cluster.startDaemons()
+    try cluster.settle()
+    // Without any connection to the VIP, a master would have nothing to list.
+    let single = try Connection(
+      from: cluster.lab.clientNamespace,
+      to: Lab.virtualAddress,
+      servedIn: cluster.alpha.namespace
+    )
+    let address: String = situation == .idleElsewhere ? cluster.alpha.addresses[0] : Lab.virtualAddress
+    _ = try Load(.idle(count: size, to: address), in: cluster)
+    if contender.agent.resetsConnections, situation != .idleElsewhere {
+      try cluster.require("the backup to know all connections") {
+        contender.agent.listedConnections(on: cluster.beta) >= size
+      }
+    }
+    let shares: [Double] = ResourceUse.percentages(of: [cluster], during: window)[0]
+    var held: Int = try cluster.number(after: "estab", from: "ss --summary")
+    if situation == .idleConntrack {
+      held = min(held, try cluster.number(after: "count", from: "sysctl net.netfilter.nf_conntrack_count"))
+    }
+    guard held >= size, single.carries() else {
+      throw cluster.failure("bring about", situation.rawValue, "the master lost connections, and has \(held)")
+    }
+    let texts: [String] = shares.map(ResourceUse.hundredths)
+    return contender.finding(
+      in: situation,
+      "master \(texts[0]) %, backup \(texts[1]) % of a core with \(size)",
+      figures: ["masterPercent": shares[0], "backupPercent": shares[1], "connections": Double(size)]
+    )
+  }
+}
