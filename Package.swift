@@ -115,6 +115,7 @@ let package = Package(
     core.library("Connections", ["Base", "BGP", "Settings"]),
     core.library("Heartbeats", ["Base", "Health", "Settings"]),  // records, sessions and failure detection
     core.library("Election", ["Base", "Etcd", "Health", "Heartbeats", "Settings", "VRRP"]),
+    core.library("ConnectionFeed", ["Base", "Connections", "Election", "Heartbeats", "Settings"]),
     core.library("Wire", ["Base", "Connections", "Health", "Heartbeats", "Settings", "Sodium"]),  // the heartbeat codec
     core.library("Supervision", ["Base", "Election", "Settings"]),  // the guardian's decisions
     core.library("BGP", ["Base"]),
@@ -168,7 +169,8 @@ let package = Package(
     daemon.library(
       "Agent",
       [
-        "Balancing", "Base", "BGP", "CLinux", "Cloud", "ConfigFile", "Connections", "Control", "ControlServer",
+        "Balancing", "Base", "BGP", "CLinux", "Cloud", "ConfigFile", "ConnectionFeed", "Connections", "Control",
+        "ControlServer",
         "Election", "Etcd", "Guardian", "Health", "Heartbeats", "Journal", "LinuxNetwork", "Outages", "Probes",
         "Recording", "Settings", "Speaker", "Supervision", "System", "VRRP", "Wire", logging, nioCore, nioPosix,
       ]
@@ -216,7 +218,10 @@ let package = Package(
     ),
     lab.library(
       "Simulation",
-      ["Base", "ConfigFile", "Election", "Etcd", "Health", "Heartbeats", "Outages", "Settings", "Supervision", "Wire"],
+      [
+        "Base", "ConfigFile", "ConnectionFeed", "Connections", "Election", "Etcd", "Health", "Heartbeats", "Outages",
+        "Settings", "Supervision", "Wire",
+      ],
       embedding: ["Judge/exceptions.txt"]
     ),
     lab.program("simulate", ["Base", "Election", "Recording", "Simulation", "System", argumentParser]),

@@ -3,6 +3,7 @@
 
 import Base
 import CLinux
+import ConnectionFeed
 import Connections
 import ControlServer
 import Election
@@ -55,23 +56,12 @@ final class ConnectionService: Sendable {
 
   /// Passes an effect on to the tracker. Call it after the effect has been submitted to the kernel thread.
   func follow(_ effect: Effect) {
-    switch effect {
-    case .addAddresses(_, _, let addresses): post { $0.notices.append(.adding(addresses)) }
-    case .announce(_, let addresses, true), .announceRoutes(_, let addresses, _, false):
-      post { $0.notices.append(.announcing(addresses)) }
-    case .drainAddresses(_, _, let addresses): post { $0.notices.append(.draining(addresses)) }
-    case .journal(.drainEnded(let group, _, let finished, _, _)):
+    if let notice = ConnectionNotice(effect) {
+      post { $0.notices.append(notice) }
+    } else if case .journal(.drainEnded(let group, _, let finished, _, _)) = effect {
       post { $0.drained[group, default: 0] += UInt64(clamping: finished) }
-    case .removeAddresses(_, _, let addresses): post { $0.notices.append(.removing(addresses)) }
-    case .holdClients(let addresses, let time): post { $0.notices.append(.holdingClients(addresses, time != nil)) }
-    case .keepSockets(let group, let isOn): post { $0.notices.append(.keepingSockets(group: group, isOn)) }
-    case .journal(.masterSeen(let group, _, _)): post { $0.notices.append(.masterSeen(group: group)) }
-    case .journal(.rivalSeen(let group, _)): post { $0.notices.append(.rivalSeen(group: group)) }
-    case .journal(.peerAlive), .journal(.peerRestarted), .journal(.peerDead), .journal(.peerLeft),
-      .journal(.peerObituary),
-      .journal(.reconfigured):
-      post { $0.hasChanged = true }
-    default: break
+    } else if effect.changesPeers {
+      noteChange()
     }
   }
 

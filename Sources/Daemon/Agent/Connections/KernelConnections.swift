@@ -1,6 +1,7 @@
 // Carries out the `ConnectionTracker`'s requests with Linux system calls.
 
 import Base
+import ConnectionFeed
 import Connections
 import Glibc
 import Heartbeats
@@ -55,14 +56,7 @@ final class KernelConnections: ConnectionHost {
     facts = new
     let here = ListPeer(id: WireID(name: settings.node.name), bootID: new.bootID)
     codec = ListCodec(keys: new.keys.ring, cluster: settings.clusterID, here: here)
-    let recipients: [PeerSession] = new.peers.filter { (session: PeerSession) in
-      session.isAlive && session.report.map { $0.version >= ListPeer.leastVersion } == true
-        && settings.groups.contains { $0.isResetting && $0.priorities[session.node] != nil }
-    }
-    let admitted: [ListPeer] = new.peers.compactMap { session in
-      session.bootID.map { ListPeer(id: session.id, bootID: $0) }
-    }
-    tracker.meet(admitted, recipients: Set(recipients.map(\.id)))
+    tracker.meet(new.peers, settings)
   }
 
   /// Logs a warning, once.

@@ -1,6 +1,7 @@
 // Blocking queries from the connections' thread, each run as a short task on the heartbeat loop.
 
 import Base
+import ConnectionFeed
 import Connections
 import Election
 import Heartbeats
@@ -51,7 +52,9 @@ struct NodeView: Sendable {
       let part: ArraySlice<String> = names[start...].prefix(Self.groupsAtOnce)
       let answers: [Holder]? = try? node.eventLoop.submit { [node] in
         let driver: NodeDriver = node.value.driver
-        return part.map { driver.status(of: WireID(name: $0)).map { Self.holder($0, driver) } ?? .nobody }
+        return part.map {
+          driver.status(of: WireID(name: $0))?.holder(here: driver.settings.here, driver.peers) ?? .nobody
+        }
       }.wait()
       holders.merge(zip(part, answers ?? [])) { $1 }
     }
@@ -65,28 +68,5 @@ struct NodeView: Sendable {
     kernel.perform { done.succeed() }
     try? done.futureResult.wait()
     timer.cancel()
-  }
-
-  private static func holder(_ group: GroupStatus, _ driver: NodeDriver) -> Holder {
-    let settings: ClusterSettings = driver.settings
-    guard group.state == .master else {
-      guard let master = group.master else { return group.router != nil ? .elsewhereWithoutList : .nobody }
-      let isOld: Bool = driver.peers.contains { (session: PeerSession) in
-        session.node == master && session.report.map { $0.version < ListPeer.leastVersion } == true
-      }
-      return isOld ? .elsewhereWithoutList : .elsewhere
-    }
-    if group.records.indices.contains(where: { $0 != settings.here && group.records[$0]?.state == .master }) {
-      return .contested
-    }
-    // Only votes show that a silent peer does not serve. An unanswered ping may have met a firewall.
-    if group.votes?.isInForce == true { return .here }
-    let hasSilentPeer: Bool = driver.peers.contains { (session: PeerSession) in
-      guard group.settings.priorities[session.node] != nil, case .dead(_, _, .silence) = session.liveness else {
-        return false
-      }
-      return true
-    }
-    return hasSilentPeer ? .hereUnverified : .here
   }
 }
