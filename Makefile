@@ -191,7 +191,7 @@ test-seeds:
 	Tests/seeds $(filter --fingerprints,$(OPTIONS))
 
 ## Runs every fault in every situation, with every setting.
-# OPTIONS=--pairs adds the pairs of settings and of faults.
+# OPTIONS=--pairs adds the pairs of settings and of faults, and OPTIONS="--sample 8" runs the eighth that CI does.
 test-sweep:
 	etc/dev/install-dependencies
 	etc/dev/build simulate

@@ -52,6 +52,8 @@ package enum Command: Hashable, Sendable {
   case hooks(Int, Hooks)
   /// A probe's result from now on: for all hosts, or only for the host `by`.
   case probe(Int, group: Int, name: String, Service, by: Int?)
+  /// What the clients do to a host's service while it has the VIP.
+  case load(Int, Load)
   /// From the first of these on, the host's service is a database server.
   case database(Int, group: Int, DatabaseStep)
 
@@ -59,8 +61,8 @@ package enum Command: Hashable, Sendable {
   case cut([Int], [Int], path: Int?, bothWays: Bool)
   /// A cut of heartbeats alone, on all paths, as by a firewall: pings get through.
   case block([Int], [Int], bothWays: Bool)
-  /// The switch drops all of a host's frames, also those of clients, routers and the arbiter. Its carrier stays.
-  case isolate(Int, Bool)
+  /// A fault of a host's switch port begins or ends.
+  case port(Int, SwitchPort.Trouble, Bool)
   case heal
   /// Sets the weather, of all routes, of those from one host to another, or of one path's.
   case weather(from: Int?, to: Int?, path: Int?, Weather)
@@ -84,9 +86,9 @@ package enum Command: Hashable, Sendable {
   // An attacker on the wire, without the key.
   case attack(Attack, on: Int, count: Int)
 
-  /// Begins a fault that ends by itself. The first one begins the history that `judge` looks back on.
+  /// Begins a fault. The first one begins the history that `judge` looks back on.
   case inflict(Fault, on: Victim)
-  /// Waits for the faults to end and the cluster to settle, and then judges the history by the five properties.
+  /// Waits for the faults to end and the cluster to settle, and then judges the history by its properties.
   case judge
 
   /// Ends everything that is wrong, and has every agent run.
@@ -159,6 +161,25 @@ package enum Command: Hashable, Sendable {
     case hanging(isTold: Bool)
     /// Each state hook restarts the services, which takes this long.
     case restarting(Duration)
+    /// The same, but the hook returns at once, long before the services listen.
+    case launching(Duration)
+
+    /// How long a state hook keeps the services down.
+    var restartTime: Duration {
+      switch self {
+      case .restarting(let span), .launching(let span): span
+      case .quick, .refusing, .hanging: .zero
+      }
+    }
+  }
+
+  /// A full service goes on serving the clients that it has, and turns new ones away.
+  package enum Load: String, Hashable, Sendable, CaseIterable {
+    case normal
+    /// It leaves them in the listen queue, as HAProxy does.
+    case queueing
+    /// It closes their connections unread, as nginx does.
+    case shedding
   }
 
   /// How the local service is.
@@ -249,7 +270,7 @@ package enum Command: Hashable, Sendable {
       .kernel(let host, _), .unknownMACs(let host, _), .drainFault(let host, _), .session(let host, _, _),
       .ownAddresses(let host, _), .deleteAddress(let host, _), .probe(let host, _, _, _, _), .hooks(let host, _),
       .handover(let host, _, _), .force(let host, _, _), .database(let host, _, _),
-      .maintenance(let host, _, _), .isolate(let host, _),
+      .maintenance(let host, _, _), .port(let host, _, _), .load(let host, _),
       .upgrade(let host, _), .attack(_, let host, _):
       host
     case .reload(let host, _): host

@@ -133,7 +133,9 @@ extension Command {
       guard let interface = words.take(), let isUp = words.isOn() else { return nil }
       return .link(host, interface: String(interface), isUp: isUp)
     case "addresses": return words.isOn().map { .ownAddresses(host, areThere: $0) }
-    case "isolate": return words.isOn().map { .isolate(host, $0) }
+    case "port":
+      return words.choice(SwitchPort.Trouble.self).flatMap { kind in words.isOn().map { .port(host, kind, $0) } }
+    case "load": return words.choice(Load.self).map { .load(host, $0) }
     case "unknown-macs": return words.isOn().map { .unknownMACs(host, $0) }
     case "kernel": return KernelFault(&words).map { .kernel(host, $0) }
     case "drain-fault": return words.choice(DrainFault.self).map { .drainFault(host, $0) }
@@ -235,6 +237,7 @@ extension Command.Hooks {
     case "quick": guard let span = words.span() else { return nil }; self = .quick(span)
     case "refuse": guard let span = words.span() else { return nil }; self = .refusing(span)
     case "restart": guard let span = words.span() else { return nil }; self = .restarting(span)
+    case "launch": guard let span = words.span() else { return nil }; self = .launching(span)
     case "hang": self = .hanging(isTold: true)
     case "lost": self = .hanging(isTold: false)
     default: return nil

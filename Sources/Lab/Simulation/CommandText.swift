@@ -32,6 +32,7 @@ extension Command: CustomStringConvertible {
     case .hooks(let host, .quick(let span)): "hooks \(name(host)) quick \(span.spelled)"
     case .hooks(let host, .refusing(let span)): "hooks \(name(host)) refuse \(span.spelled)"
     case .hooks(let host, .restarting(let span)): "hooks \(name(host)) restart \(span.spelled)"
+    case .hooks(let host, .launching(let span)): "hooks \(name(host)) launch \(span.spelled)"
     case .hooks(let host, .hanging(let isTold)): "hooks \(name(host)) \(isTold ? "hang" : "lost")"
     case .probe(let host, let group, let probe, let service, let asker):
       "probe \(name(host)) \(Plan.groupName(group)) \(probe) \(service.rawValue)"
@@ -39,7 +40,8 @@ extension Command: CustomStringConvertible {
     case .cut(let some, let others, let path, let bothWays):
       "cut \(names(some)) \(bothWays ? "|" : ">") \(names(others))" + (path.map { " path \($0)" } ?? "")
     case .block(let some, let others, let bothWays): "block \(names(some)) \(bothWays ? "|" : ">") \(names(others))"
-    case .isolate(let host, let isOn): "isolate \(name(host)) \(isOn ? "on" : "off")"
+    case .load(let host, let load): "load \(name(host)) \(load.rawValue)"
+    case .port(let host, let trouble, let isOn): "port \(name(host)) \(trouble.rawValue) \(isOn ? "on" : "off")"
     case .heal: "heal"
     case .inflict(let fault, let victim): "inflict \(fault) on \(victim)"
     case .judge: "judge"

@@ -1,5 +1,6 @@
 // Virtual time: what is to happen, ordered by when, and first come, first served at one instant. Nothing waits.
 
+import Base
 import Election
 import Etcd
 
@@ -22,7 +23,12 @@ enum Happening {
   /// The probes of an agent are due.
   case probes(host: Int, incarnation: Int)
   /// A timer of a group's prober fires.
-  case prober(Prober.Timer, group: Int, host: Int, incarnation: Int)
+  case prober(Prober.Timer, group: Int, probe: Int, host: Int, incarnation: Int)
+  /// An agent's thread for connections has work, or a packet of a waiting client arrives.
+  indirect case resetter(Resetter.Step, host: Int, incarnation: Int)
+  indirect case waitingClient(WaitingClients.Step)
+  /// An announcement leaves a full queue.
+  indirect case announcement(VirtualAddress, host: Int)
   /// A hook begins to restart the services of its host, and they are back.
   case serviceRestarts(host: Int, incarnation: Int, Duration)
   case serviceReturns(host: Int)

@@ -22,6 +22,8 @@ struct Datagram {
   var isDamaged = false
   /// Put there by an attacker without the key.
   var isHostile = false
+  /// Whether a full queue holds it up for so long that the ledger counts it as lost.
+  var isQueued: Bool = false
 }
 
 /// The impairments of a network route.
@@ -78,6 +80,9 @@ struct Network {
     var isCut = false
     /// Whether the cut is one of heartbeats alone.
     var passesPings = false
+    /// What the switch ports at its ends do to all frames.
+    var isDropped: Bool = false
+    var queueing: Duration = .zero
     var burstEnds: Int64 = 0
     var dice: Dice
   }
@@ -102,6 +107,14 @@ struct Network {
     routes[index(route)].passesPings = false
   }
 
+  mutating func setPorts(_ from: SwitchPort, _ to: SwitchPort, on route: DirectedPath) {
+    routes[index(route)].isDropped = !from.sends(on: route.path) || !to.receives(on: route.path)
+    routes[index(route)].queueing = route.path == 0 ? from.sendDelay + to.receiveDelay : .zero
+    longestDelay = max(longestDelay, queueing(on: route))
+  }
+
+  func queueing(on route: DirectedPath) -> Duration { routes[index(route)].queueing }
+
   /// Cuts the heartbeats of all paths that are not cut altogether.
   mutating func block(from: Int, to: Int) {
     for route in (0..<paths).map({ DirectedPath(from: from, to: to, path: $0) }) where !isCut(route) {
@@ -112,7 +125,8 @@ struct Network {
 
   /// What a route does to pings; nil when none gets through.
   func weatherOfPings(on route: DirectedPath) -> Weather? {
-    isCut(route) && !routes[index(route)].passesPings ? nil : routes[index(route)].weather
+    let state: RouteState = routes[index(route)]
+    return state.isDropped || state.isCut && !state.passesPings ? nil : state.weather
   }
 
   /// Whether neither host can reach the other over any path, whatever is sent.
@@ -125,7 +139,7 @@ struct Network {
     (0..<paths).allSatisfy { isCut(DirectedPath(from: from, to: to, path: $0)) }
   }
 
-  func isCut(_ route: DirectedPath) -> Bool { routes[index(route)].isCut }
+  func isCut(_ route: DirectedPath) -> Bool { routes[index(route)].isCut || routes[index(route)].isDropped }
 
   /// Changes the weather; a burst of the former ends with it.
   mutating func setWeather(_ weather: Weather, on route: DirectedPath) {
@@ -135,7 +149,9 @@ struct Network {
   }
 
   /// Whether no route loses, delays, repeats or damages more than a good network does.
-  var isFair: Bool { routes.allSatisfy { !$0.isCut && $0.weather == Weather() } }
+  var isFair: Bool {
+    routes.allSatisfy { !$0.isCut && !$0.isDropped && $0.queueing == .zero && $0.weather == Weather() }
+  }
 
   /// The longest time that any route takes, or has taken: what was sent then may still be on its way.
   private(set) var longestDelay = Weather().delay.upperBound
@@ -143,7 +159,7 @@ struct Network {
   /// When a datagram that is sent now arrives, and as which bytes: not at all, once or twice.
   mutating func fate(of datagram: Datagram, at now: Int64) -> [(delay: Duration, bytes: [UInt8])] {
     let index = index(datagram.route)
-    if routes[index].isCut || now < routes[index].burstEnds { return [] }
+    if isCut(datagram.route) || now < routes[index].burstEnds { return [] }
     let weather = routes[index].weather
     if let largest = weather.largest, datagram.bytes.count > largest { return [] }
     if routes[index].dice.chance(weather.loss) {
@@ -158,7 +174,7 @@ struct Network {
       if routes[index].dice.chance(weather.corruption) {
         bytes[routes[index].dice.number(0...bytes.count - 1)] ^= 1 << UInt8(routes[index].dice.number(0...7))
       }
-      return (routes[index].dice.span(weather.delay), bytes)
+      return (routes[index].dice.span(weather.delay) + routes[index].queueing, bytes)
     }
   }
 

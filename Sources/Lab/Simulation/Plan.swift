@@ -37,7 +37,9 @@ package struct Plan: Hashable, Sendable {
   package var hasProbes = false
   /// Makes `http` the only probe, with default settings and the real schedule. It needs `hasProbes`.
   package var defaultProbe: DefaultProbe?
-  /// Whether that probe costs 80 points instead of the group.
+  /// Whether `load` joins it, as a probe of something outside the host, such as its router.
+  package var hasSecondProbe: Bool = false
+  /// Whether `http` costs 80 points instead of the group.
   package var hasWeight: Bool = false
   package var debounce: Duration = .zero
   /// Whether `http` asks a database whether it is primary, and is the only probe. It needs `preempt` off and `drop`.
@@ -219,14 +221,15 @@ package struct Plan: Hashable, Sendable {
     guard hasProbes else { return [] }
     let options: String =
       (hasWeight ? ", weight: -80" : "") + (debounce > .zero ? ", debounce: \(debounce.spelled)" : "")
+    let second: String = hasSecondProbe ? ", load: { tcp: 10.1.0.254:81 }" : ""
     if followsPrimary {
       return [
-        "    probes: { http: { redis: 127.0.0.1:6379, role: primary, interval: \(probeInterval.spelled)\(options) } }"
+        "    probes: { http: { redis: 127.0.0.1:6379, role: primary, interval: \(probeInterval.spelled)\(options) }\(second) }"
       ]
     }
     if let defaultProbe {
       let target: String = defaultProbe == .http ? "http://127.0.0.1/" : "127.0.0.1:80"
-      return ["    probes: { http: { \(defaultProbe.rawValue): \"\(target)\"\(options) } }"]
+      return ["    probes: { http: { \(defaultProbe.rawValue): \"\(target)\"\(options) }\(second) }"]
     }
     let rhythm: String =
       "interval: \(probeInterval.spelled), rise: 2, fall: 2" + (peers.map { ", peers: \($0.rawValue)" } ?? "")

@@ -14,6 +14,8 @@ final class Prober {
   }
 
   private let specification: ProbeSpecification
+  /// Its position among the probes of the group. Only the first asks the service that the clients use.
+  private let position: Int
   private let place: GroupOnHost
   private let incarnation: Int
   private var schedule: ProbeSchedule
@@ -26,12 +28,27 @@ final class Prober {
 
   private static let roundTrip: Duration = .milliseconds(1)
 
-  init(_ specification: ProbeSpecification, of group: Int, on host: Int, _ incarnation: Int, _ world: World) {
-    (self.specification, place, self.incarnation) = (specification, GroupOnHost(host: host, group: group), incarnation)
-    dice = Dice(seed: world.scenario.seed, for: "prober \(host) \(group) \(incarnation)")
+  init(
+    _ specification: ProbeSpecification,
+    at position: Int,
+    of group: Int,
+    on host: Int,
+    _ incarnation: Int,
+    _ world: World
+  ) {
+    self.specification = specification
+    self.position = position
+    self.incarnation = incarnation
+    place = GroupOnHost(host: host, group: group)
+    dice = Dice(
+      seed: world.scenario.seed,
+      for: "prober \(host) \(group) \(incarnation)" + String(repeating: "+", count: position)
+    )
     schedule = ProbeSchedule(specification, start: .nanoseconds(world.now), phase: .random(in: 0..<1, using: &dice))
     plan(in: .milliseconds(5), world)
   }
+
+  var name: String { specification.name }
 
   func askAfresh(_ world: World) { if isAsking { isDue = true } else { plan(in: .zero, world) } }
 
@@ -60,7 +77,7 @@ final class Prober {
   private func finish(after span: Duration, _ world: World) {
     let result: ProbeResult = result(after: span, world)
     isAsking = false
-    isConnected = specification.kind.noticesEnd && !isDead(world) && service(world) != .hung
+    isConnected = specification.kind.noticesEnd && !isDead(world) && service(world) != .hung && load(world) == .normal
     schedule.note(isSuccess: result.outcome.isSuccess)
     if exchange(&isDue, with: false) { plan(in: .zero, world) }
     let group = WireID(name: Plan.groupName(place.group))
@@ -70,19 +87,29 @@ final class Prober {
   private func result(after span: Duration, _ world: World) -> ProbeResult {
     if isDead(world) { return ProbeResult(outcome: .refused, isDecisive: isConnected) }
     switch service(world) {
+    case .well where load(world) == .shedding: return ProbeResult(outcome: .closed, isDecisive: isConnected)
     case .hung: return ProbeResult(outcome: .timeout(.answer))
     case .erring: return ProbeResult(outcome: .unexpected("an error"))
-    default: return world.databases.result(at: place, with: world.plan.evidence) ?? ProbeResult(outcome: .passed(span))
+    default: return database(world) ?? ProbeResult(outcome: .passed(span))
     }
   }
 
   private func service(_ world: World) -> Command.Service {
-    world.hosts[place.host].service(of: place.group, at: world.now)
+    let state: Command.Service = world.hosts[place.host].service(position, of: place.group, at: world.now)
+    return state == .well && load(world) == .queueing ? .hung : state
+  }
+
+  private func load(_ world: World) -> Command.Load {
+    position == 0 && place.group == 0 ? world.load(on: place.host) : .normal
+  }
+
+  private func database(_ world: World) -> ProbeResult? {
+    position == 0 ? world.databases.result(at: place, with: world.plan.evidence) : nil
   }
 
   /// A replica counts as an ill service, though it runs.
   private func isDead(_ world: World) -> Bool {
-    guard let database = world.databases.result(at: place, with: world.plan.evidence) else {
+    guard let database = database(world) else {
       return service(world) == .ill
     }
     return database.outcome == .refused || world.now < world.hosts[place.host].restartEnds
@@ -94,6 +121,9 @@ final class Prober {
   }
 
   private func set(_ timer: Timer, in span: Duration, _ world: World) {
-    world.schedule(.prober(timer, group: place.group, host: place.host, incarnation: incarnation), in: span)
+    world.schedule(
+      .prober(timer, group: place.group, probe: position, host: place.host, incarnation: incarnation),
+      in: span
+    )
   }
 }

@@ -90,6 +90,7 @@ package struct Scenario: Hashable, Sendable {
     case "manual": plan.manual = words.hosts()
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
     case "default-probe": plan.defaultProbe = words.choice(Plan.DefaultProbe.self) ?? plan.defaultProbe
+    case "second-probe": plan.hasSecondProbe = words.isOn() ?? plan.hasSecondProbe
     case "weight": plan.hasWeight = words.isOn() ?? plan.hasWeight
     case "debounce": plan.debounce = words.span() ?? plan.debounce
     case "master-hook": plan.hasMasterHook = words.isOn() ?? plan.hasMasterHook
@@ -138,6 +139,7 @@ package struct Scenario: Hashable, Sendable {
     if plan.hasProbes { lines.append("probes on") }
     if let probe = plan.defaultProbe { lines.append("default-probe \(probe.rawValue)") }
     if plan.debounce > .zero { lines.append("debounce \(plan.debounce.spelled)") }
+    if plan.hasSecondProbe { lines.append("second-probe on") }
     if plan.hasWeight { lines.append("weight on") }
     if plan.followsPrimary { lines.append("primary on") }
     if plan.evidence != .uptime { lines.append("evidence \(plan.evidence.rawValue)") }

@@ -75,8 +75,10 @@ final class Agent {
   var claimant: Claimant
   var claimTimer = 0
 
-  /// One for each group, if the plan has a default probe.
-  var probers: [Prober] = []
+  /// By group and probe, if the plan has a default probe.
+  var probers: [[Prober]] = []
+  /// Nil unless the history is judged.
+  var resetter: Resetter?
   var outages: OutageLedger
 
   /// Keeps an obituary in place of an earlier one.
@@ -130,8 +132,9 @@ final class SimulatedHost {
   var kernel = Kernel()
   var forwarder = ForwardingTables()
   var linksDown: [String] = []
-  /// Whether the switch drops all of its frames.
-  var isIsolated: Bool = false
+  var port = SwitchPort()
+  /// What the clients do to its service while it has the VIP.
+  var load: Command.Load = .normal
   /// Whether it has its own addresses.
   var hasAddresses = true
   /// Whether it takes the others' answers for those of foreign owners.
@@ -222,7 +225,7 @@ final class SimulatedHost {
 
   /// The state that a client or a probe finds a service in.
   func service(_ probe: Int = 0, of group: Int, at now: Int64) -> Command.Service {
-    now < restartEnds ? .ill : services[group][probe].state
+    now < restartEnds && !(probe > 0 && plan.hasSecondProbe) ? .ill : services[group][probe].state
   }
 
   /// Whether nothing comes or goes on a path of this host.

@@ -18,13 +18,15 @@ struct Sweep: ParsableCommand {
   @Flag(help: "Also run every pair of settings, and every pair of faults.") var pairs: Bool = false
   @Option(help: "Run only the combinations whose names contain this. Several must all be contained.")
   var only: [String] = []
+  @Option(help: "Run a fixed sample of one combination in so many.") var sample: Int = 1
   @Option(help: "Use the exceptions of this file. With /dev/null, nothing is excused.") var exceptions: String?
-  @Option(help: "Draw other timings, and give pairs other situations.") var round: Int = 0
+  @Option(help: "Draw other timings, and let other situations have their turn.") var round: Int = 0
   @Flag(help: "Print a line for each failure, in place of scenarios.") var list: Bool = false
   @Option(help: "Print the first history that the exception of this name excuses, as a scenario.") var show: String?
   @OptionGroup var fingerprints: Fingerprints
 
   func validate() throws {
+    guard sample > 0 else { throw ValidationError("--sample takes a number from 1 on") }
     guard (0...1_000_000).contains(round) else { throw ValidationError("--round takes a number from 0 to 1000000") }
   }
 
@@ -37,17 +39,22 @@ struct Sweep: ParsableCommand {
       )
     }
     let all: [Combination] =
-      Combination.singles
+      Combination.singles(round: round)
       + (pairs ? Combination.pairsOfSettings(round: round) + Combination.pairsOfFaults(round: round) : [])
-    let chosen: [Combination] = all.filter { combination in only.allSatisfy { "\(combination)".contains($0) } }
+    let chosen: [Combination] = all.filter { combination in
+      combination.isInSample(oneIn: sample) && only.allSatisfy { "\(combination)".contains($0) }
+    }
     guard !chosen.isEmpty else { throw ValidationError("no combination matches; a name is like: \(all[0])") }
     let report: SweepReport = sweep(chosen, excuses)
     if let show { return try printExample(of: show, report) }
     printFailures(report)
     for (entry, excused) in zip(excuses.entries, report.excused) {
-      print(String(repeating: " ", count: max(7 - "\(excused.count)".count, 0)) + "\(excused.count)  \(entry)")
+      print(
+        String(repeating: " ", count: max(7 - "\(excused.count)".count, 0)) + "\(excused.count)  \(entry)"
+          + (excused.count > 0 ? ", up to \(excused.extent)" : "")
+      )
     }
-    let unused: [Exceptions.Entry] = only.isEmpty ? report.unused(withPairs: pairs) : []
+    let unused: [Exceptions.Entry] = only.isEmpty && sample == 1 ? report.unused(withPairs: pairs) : []
     for entry in unused { print("the \(entry) excuses nothing: delete it") }
     let failed: Int = Set(report.failures.map { "\($0.combination)" }).count
     print("\(report.histories) histories in \(start.duration(to: .now).readable), \(failed) failed")
@@ -59,7 +66,7 @@ struct Sweep: ParsableCommand {
       combinations.map { _ in ([], nil, 0) }
     )
     DispatchQueue.concurrentPerform(iterations: combinations.count) { [round] index in
-      let outcome: Outcome = combinations[index].scenario(round: round).run(exceptions: excuses)
+      let outcome: Outcome = combinations[index].run(round: round, exceptions: excuses)
       results.withLock { $0[index] = (outcome.findings, outcome.violation, outcome.fingerprint) }
     }
     var report = SweepReport(excuses)

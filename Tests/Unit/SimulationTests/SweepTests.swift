@@ -32,6 +32,12 @@ struct SweepTests {
       ("preempt off", "inflict stall 1s on master", [.placeLost]),
       ("drain 9s", "connect web 8s; handover a web; advance 1s; inflict reload on master; crash a", [.drainLost]),
       ("", "kernel a refuse-add 999; inflict power 1s on master", [.notBest]),
+      ("", "advance 1s; inflict power 1s on all", [.hungClient]),
+      (
+        "probes on; default-probe http; weight on",
+        "reload priority b 1; inflict service-hang for good with stalls on master",
+        [.deadService]
+      ),
     ] as [(String, String, [Finding.Symptom])]
   )
   func `the judge finds each symptom`(header: String, commands: String, symptoms: [Finding.Symptom]) throws {
@@ -42,14 +48,14 @@ struct SweepTests {
 
   @Test(arguments: [
     ("connection-lost", "stall|cut master no-ride-through !long", true),
-    ("connection-lost", "stall; master", true),
+    ("connection-lost", "stall; master", false),
     ("place-lost", "stall master", false),
     ("connection-lost", "stall standby", false),
     ("connection-lost", "stall !master", false),
     ("connection-lost", "stall; cut", false),
   ])
   func `an exception excuses its symptoms in its circumstances`(finds: String, when: String, isExcused: Bool) throws {
-    let entry = "fault some\n why It is so.\n finds \(finds)\n when \(when)"
+    let entry = "fault some\n why It is so.\n finds \(finds)\n at-most 2 moves\n when \(when)"
     let outcome = try Self.outcome(Self.withoutRideThrough, "inflict stall 1s on master", entry)
     #expect(outcome.findings.map(\.symptom) == [.connectionLost])
     #expect((outcome.violation == nil) == isExcused)
@@ -58,22 +64,51 @@ struct SweepTests {
   @Test(arguments: [
     ("why No entry has begun.", 1), ("fault x\n why y\n finds nonsense", 3), ("fault x\n when stall|stal", 2),
     ("fault x\n when stall;", 2), ("fault x\nfault x", 2),
-    ("\nlimit x\n why No manual states it.\n finds unserved\n when stall", 2),
-    ("fault x\n finds unserved\n when cut", 1),
+    ("\nlimit x\n why No manual states it.\n finds unserved\n at-most 1s\n when stall", 2),
+    ("fault x\n finds unserved\n at-most 1s\n when cut", 1), ("fault x\n at-most soon", 2),
+    ("fault x\n why No bound.\n finds unserved\n when cut", 1),
+    ("fault x\n why An outage is a time.\n finds unserved\n at-most 2 moves\n when cut", 1),
   ])
   func `a mistake in the exceptions is named with its line`(text: String, line: Int) {
     #expect { try Exceptions(parsing: text) } throws: { ($0 as? ScenarioError)?.line == line }
   }
 
   @Test func `an exception that excuses nothing is found, also where an earlier one covers it`() throws {
-    let entry = "\n why It is so.\n finds connection-lost\n when stall\n"
+    let entry = "\n why It is so.\n finds connection-lost\n at-most 2 moves\n when stall\n"
     let text = "fault first\(entry)fault covered\(entry)fault rare\(entry) needs pairs"
     let outcome = try Self.outcome(Self.withoutRideThrough, "inflict stall 1s on master", text)
     var report = SweepReport(try Exceptions(parsing: text))
-    report.add(outcome.findings, outcome.violation, of: try #require(Combination.singles.first))
+    report.add(outcome.findings, outcome.violation, of: try #require(Combination.singles().first))
     #expect(report.excused.map(\.count) == [1, 0, 0] && report.failures.isEmpty)
     #expect(report.unused(withPairs: false).map(\.name) == ["covered"])
     #expect(report.unused(withPairs: true).map(\.name) == ["covered", "rare"])
+  }
+
+  @Test(arguments: [
+    ("power 5s", "1s", false), ("power 5s", "9s", true), ("power for good", "9000s", false),
+    ("power for good", "forever", true),
+  ])
+  func `an exception excuses no longer outage than it states`(fault: String, bound: String, isExcused: Bool) throws {
+    let entry = "fault some\n why It is so.\n finds unserved\n at-most \(bound)\n when power"
+    let outcome = try Self.outcome(
+      "interval 1s",
+      "advance 3s; kernel b refuse-add 999; inflict \(fault) on master",
+      entry
+    )
+    let finding = try #require(outcome.findings.first { $0.symptom == .unserved })
+    #expect(finding.excuses.isEmpty != isExcused)
+  }
+
+  @Test(arguments: [("2 moves", true), ("1 move", false), ("2 moves\n needs pairs", false)])
+  func `a single fault is excused within the stated moves, and not by an entry for pairs`(
+    bound: String,
+    isExcused: Bool
+  ) throws {
+    let entry = "fault some\n why It is so.\n finds connection-lost\n when stall\n at-most \(bound)"
+    let single = try #require(Combination.singles().first { "\($0)" == "slow-hooks, steady, stall 1s on master" })
+    let findings = try single.run(exceptions: Exceptions(parsing: entry)).findings
+    let finding = try #require(findings.first { $0.symptom == .connectionLost })
+    #expect(finding.excuses.isEmpty != isExcused)
   }
 
   @Test func `each limit names a section of the manual`() throws {
@@ -89,7 +124,7 @@ struct SweepTests {
   }
 
   @Test func `every setting is tried, and each combination reads the same as a scenario file`() throws {
-    let all = Combination.singles
+    let all = Combination.singles()
     for setting in Setting.allCases { #expect(all.contains { "\($0)".hasPrefix("\(setting.rawValue),") }) }
     for situation in Situation.allCases { #expect(all.contains { "\($0)".contains(", \(situation.rawValue),") }) }
     for scenario in stride(from: 0, to: all.count, by: 37).map({ all[$0].scenario() }) {

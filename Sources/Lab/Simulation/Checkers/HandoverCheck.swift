@@ -47,7 +47,7 @@ final class HandoverCheck {
 
   func willApply(_ command: Command, _ world: World) {
     switch command {
-    case .cut, .block, .isolate, .heal, .weather, .link, .calm: networkChangedAt = world.now
+    case .cut, .block, .port, .heal, .weather, .link, .calm: networkChangedAt = world.now
     default: break
     }
     switch command {

@@ -262,7 +262,8 @@ final class ReasonCheck {
     // What others find is as the way to it is, too.
     guard world.plan.peers == nil, world.now - world.checks.wire.serviceChangedAt[host] > verdict,
       world.now - heldUpAt(host, world) > verdict, world.hosts[host].stall.perMille == 0,
-      world.hosts[host].restartEnds < world.now, let group = world.plan.position(of: name)
+      world.hosts[host].restartEnds < world.now, world.hosts[host].load == .normal,
+      let group = world.plan.position(of: name)
     else { return nil }
     return world.hosts[host].services[group][probe == "load" ? 1 : 0]
   }

@@ -63,7 +63,7 @@ final class WireLog {
   func willApply(_ command: Command, _ world: World) {
     switch command {
     case .stop(let host): stoppedAt[host] = world.now
-    case .probe(let host, _, _, _, _): serviceChangedAt[host] = world.now
+    case .probe(let host, _, _, _, _), .load(let host, _): serviceChangedAt[host] = world.now
     case .link(let host, _, _): linkChangedAt[host] = world.now
     case .calm:
       serviceChangedAt = serviceChangedAt.map { _ in world.now }

@@ -64,9 +64,14 @@ extension World {
 
   /// The router believes every announcement that reaches it.
   func announce(_ addresses: [VirtualAddress], _ host: Int) {
-    for address in addresses where hosts[host].isOnLink(of: address) && !hosts[host].isIsolated {
+    for address in addresses where hosts[host].isOnLink(of: address) && hosts[host].port.sends() {
       checks.drains.announces(address, host, self)
-      clients.neighbours[address] = host
+      let delay: Duration = hosts[host].port.sendDelay
+      if delay > .zero {
+        schedule(.announcement(address, host: host), in: delay)
+      } else {
+        clients.neighbours[address] = host
+      }
     }
     if scenario.plan.drain != nil { lookAtConnections() }
     judge.look(self)

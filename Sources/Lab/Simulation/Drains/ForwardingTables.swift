@@ -16,6 +16,15 @@ struct ForwardingTables {
 
   var groups: [WireID] { tables.keys.sorted { $0.rawValue < $1.rawValue } }
 
+  /// The nodes to which each VIP's packets are forwarded.
+  var nodes: [IPAddress: Set<WireID>] {
+    tables.values.reduce(into: [:]) { nodes, table in
+      for virtual in table.forwarding.addresses {
+        nodes[virtual.address] = Set(table.forwarding.chain.map { WireID(name: $0.node) })
+      }
+    }
+  }
+
   /// A host's MAC address, which is the same on all of its links.
   static func mac(of host: Int) -> HardwareAddress { HardwareAddress(virtualRouter: UInt8(host), .v4) }
 

@@ -8,6 +8,8 @@ struct Incident {
   let host: Int
   /// Nil unless all hosts have the fault.
   let order: Victim.Role?
+  /// The incidents of one `inflict` share this number.
+  let infliction: Int
   var began: Int64 = 0
   var ended: Int64?
   /// For each group.
@@ -22,11 +24,13 @@ final class Injector {
   enum Step {
     case begin(Incident)
     case awaitExit(Int)
+    case stall(Int)
     case end(Int)
   }
 
-  /// How many incidents have not ended yet.
+  /// How many incidents have neither ended nor, if they are lasting, been watched for their span.
   private(set) var pending: Int = 0
+  private var inflictions: Int = 0
   /// How each service was before it had a fault.
   private var baselines: [Int: (state: Command.Service, isPrimary: Bool?)] = [:]
 
@@ -37,17 +41,18 @@ final class Injector {
     let master: Int = world.judge.beginHistory(world).groups[0].lastServer ?? world.plan.best
     let order: Victim.Role? =
       if case .role(let role) = victim, [.all, .allMasterFirst, .allMasterLast].contains(role) { role } else { nil }
-    let lag: Duration = fault.kind.service == nil ? .seconds(1) : .milliseconds(500)
+    let lag: Duration = fault.kind.failsProbe ? .milliseconds(500) : .seconds(1)
+    inflictions += 1
     for host in hosts(of: victim, master: master, world.plan) {
       let isLast: Bool = order == (host == master ? .allMasterLast : .allMasterFirst)
       var (own, delay): (Fault, Duration) = (fault, .zero)
       if isLast { own.span += lag }
-      if fault.kind.service != nil, order != nil, order != .all {
+      if fault.kind.failsProbe, order != nil, order != .all {
         if isLast { own.span += lag } else { delay = lag }
       }
       for time in 0..<fault.times {
         pending += 1
-        let step: Step = .begin(Incident(fault: own, host: host, order: order))
+        let step: Step = .begin(Incident(fault: own, host: host, order: order, infliction: inflictions))
         world.schedule(.fault(step), in: delay + (fault.span + (order == nil ? .zero : lag) + Self.respite) * time)
       }
     }
@@ -77,6 +82,11 @@ final class Injector {
       for command in commands(toBegin: incident, world) { world.apply(command) }
       let isStop: Bool = incident.kind == .restart || incident.kind == .reboot
       world.schedule(.fault(isStop ? .awaitExit(index) : .end(index)), in: isStop ? .zero : incident.fault.span)
+      if incident.fault.hasStalls { take(.stall(index), world) }
+    case .stall(let index):
+      for command in Self.stall(history.incidents[index].host, for: .milliseconds(600)) { world.apply(command) }
+      world.schedule(.fault(step), in: .seconds(2))
+    case .end(let index) where history.incidents[index].fault.isLasting: pending -= 1
     case .awaitExit(let index):
       let incident: Incident = history.incidents[index]
       guard world.hosts[incident.host].agent == nil, world.hosts[incident.host].guardian == nil else {
@@ -97,10 +107,11 @@ final class Injector {
   private func commands(toBegin incident: Incident, _ world: World) -> [Command] {
     let (host, span): (Int, Duration) = (incident.host, incident.fault.span)
     switch incident.kind {
-    case .stall: return [.pause(host, span), .pauseGuardian(host, span)]
+    case .stall: return Self.stall(host, for: span)
     case .pause: return [.freeze(host, span)]
     case .suspend: return [.suspend(host, span)]
-    case .cut: return [.isolate(host, true)]
+    case .cut, .mute, .deaf, .deadPort, .sendQueue, .receiveQueue, .carrier, .full, .shedding, .secondProbe:
+      return Self.turn(incident.kind, on: true, host)
     case .kill: return [.crash(host)]
     case .restart, .reboot: return [.stop(host)]
     case .power: return [.powerOff(host)]
@@ -119,7 +130,8 @@ final class Injector {
     let host: Int = incident.host
     switch incident.kind {
     case .stall, .pause, .suspend, .kill, .reload, .forgery: return []
-    case .cut: return open.contains(.cut) ? [] : [.isolate(host, false)]
+    case .cut, .mute, .deaf, .deadPort, .sendQueue, .receiveQueue, .carrier, .full, .shedding, .secondProbe:
+      return open.contains(incident.kind) ? [] : Self.turn(incident.kind, on: false, host)
     case .restart, .reboot, .power:
       return open.contains { [.restart, .reboot, .power].contains($0) } ? [] : [.start(host)]
     case .crash, .hang, .errors:
@@ -130,6 +142,19 @@ final class Injector {
       guard hasDied else { return [service(baseline.state, on: host)] }
       return [.database(host, group: 0, baseline.isPrimary == true ? .restarts : .follows)]
     }
+  }
+
+  private static func stall(_ host: Int, for span: Duration) -> [Command] {
+    [.pause(host, span), .pauseGuardian(host, span)]
+  }
+
+  /// The commands for a fault that is either there or not.
+  private static func turn(_ kind: Fault.Kind, on isOn: Bool, _ host: Int) -> [Command] {
+    if let load = kind.load { return [.load(host, isOn ? load : .normal)] }
+    guard let trouble = kind.port else {
+      return [.probe(host, group: 0, name: "load", isOn ? .erring : .well, by: nil)]
+    }
+    return [.port(host, trouble, isOn)] + (kind == .carrier ? [.link(host, interface: "eth0", isUp: !isOn)] : [])
   }
 
   private func service(_ state: Command.Service, on host: Int) -> Command {

@@ -14,10 +14,6 @@ struct Availability {
   /// The printed outage, and what a move takes beside it: hooks, the arbiter's promise, and the routers.
   private let takeover: Duration
 
-  /// As the manual says, a failure that begins so soon after a hook is waited out for so long at most.
-  private static let afterHook: Duration = .seconds(3)
-  static let grace: Duration = .seconds(15)
-
   init(of group: GroupHistory, _ history: History, _ world: World) {
     (self.group, self.history, self.world) = (group, history, world)
     takeover =
@@ -29,43 +25,56 @@ struct Availability {
   var findings: [Finding?] { [unserved, deadService, overlap] }
 
   private var unserved: Finding? {
-    let gaps: [ClosedRange<Int64>] = group.stretches(until: world.now) { $0.server == nil && !$0.candidates.isEmpty }
-    return firstOverdue(gaps) { moment, time in
-      moment.candidates.map { readyAt($0, asOf: time, isHealthNeeded: world.plan.whenAllFail == .drop) }.min()
+    let outages: [ClosedRange<Int64>] = group.stretches(until: world.now) { $0.server == nil }
+    let delays: [Delay] = outages.compactMap { outage in
+      delay(in: outage, isHealthNeeded: world.plan.whenAllFail == .drop) { $0.candidates.contains($1) }
     }
-    .map { Finding(.unserved, "nobody serves \(group.name) \($0), though a host could") }
+    return delays.max { $0.excess < $1.excess }.map {
+      Finding(.unserved, "nobody serves \(group.name) \($0.text), though a host could", for: $0.excess)
+    }
   }
 
   private var deadService: Finding? {
-    let gaps: [ClosedRange<Int64>] = group.stretches(until: world.now) { moment in
-      moment.server.map { moment.services[$0] != .well } == true && moment.candidates.contains(where: moment.isHealthy)
-    }
-    return firstOverdue(gaps) { moment, time in
-      let successors: [Int] = moment.candidates.filter(moment.isHealthy)
-      guard let server = moment.server else { return nil }
-      return successors.map { max(readyAt($0, asOf: time, isHealthNeeded: true), verdictAt(server, asOf: time)) }.min()
-    }
-    .map { Finding(.deadService, "a failed service has \(group.name) \($0), though a healthy host could") }
-  }
-
-  /// Describes the first gap that lasts too long. Each fault, and each end of one, starts the clock again.
-  ///
-  /// - Parameter earliest: When a move could begin at the earliest, as things stand at a moment.
-  private func firstOverdue(_ gaps: [ClosedRange<Int64>], earliest: (Moment, Int64) -> Int64?) -> String? {
-    let edges: [Int64] = history.incidents.flatMap { [$0.began, $0.ended ?? $0.began] }
-    for gap in gaps where gap.upperBound - gap.lowerBound > takeover.nanoseconds {
-      for (position, (time, moment)) in group.moments.enumerated() where gap.contains(time) && time < gap.upperBound {
-        let end: Int64 = group.moments.dropFirst(position + 1).first?.time ?? gap.upperBound
-        guard end > time, let ready = earliest(moment, time) else { continue }
-        let start: Int64 = max(gap.lowerBound, edges.filter { $0 < end }.max() ?? .min, ready)
-        // The detection time is proportional to the timeout.
-        let factor: Double = world.timing.detectionTime() / world.timing.lease
-        if end > start + (takeover + world.checks.wire.patience(in: gap, world).scaled(by: factor)).nanoseconds {
-          return "from \(gap.lowerBound.inSeconds) to \(gap.upperBound.inSeconds)"
+    let delays: [Delay] = world.hosts.indices.flatMap { host in
+      group.stretches(until: world.now) { $0.services[host] != .well }.compactMap { failure in
+        let verdict: Int64 = min(max(verdictAt(host, in: failure), failure.lowerBound), failure.upperBound)
+        return delay(in: verdict...failure.upperBound, isHealthNeeded: true) {
+          $0.server == host && $0.candidates.contains($1) && $0.isHealthy($1)
         }
       }
     }
-    return nil
+    return delays.max { $0.excess < $1.excess }.map {
+      Finding(
+        .deadService,
+        "a failed service has \(group.name) \($0.text), though a healthy host could",
+        for: $0.excess
+      )
+    }
+  }
+
+  /// By how much clients waited longer than the printed bound, and when.
+  private typealias Delay = (excess: Duration, text: String)
+
+  /// Adds up the times in which each host could have helped. A further fault starts no clock again, and a host that
+  /// returns several times is waited for once.
+  private func delay(in period: ClosedRange<Int64>, isHealthNeeded: Bool, couldHelp: (Moment, Int) -> Bool) -> Delay? {
+    guard period.length > takeover else { return nil }
+    // The detection time is proportional to the timeout.
+    let factor: Double = world.timing.detectionTime() / world.timing.lease
+    let bound: Duration = takeover + world.checks.wire.patience(in: period, world).scaled(by: factor)
+    let delays: [Delay] = world.hosts.indices.compactMap { host in
+      let chances: [ClosedRange<Int64>] = group.stretches(until: world.now) { couldHelp($0, host) }
+        .filter { $0.overlaps(period) }.map { $0.clamped(to: period) }
+      let waits: [Duration] = chances.map { chance in
+        let ready: Int64 = readyAt(host, asOf: chance.lowerBound, isHealthNeeded: isHealthNeeded)
+        return min(.nanoseconds(max(ready - chance.lowerBound, 0)), chance.length)
+      }
+      let excess: Duration = chances.map(\.length).reduce(.zero, +) - (waits.max() ?? .zero) - bound
+      guard excess > .zero, let first = chances.first, let last = chances.last else { return nil }
+      let isEndless: Bool = period.upperBound == world.now && group.isNeglected(until: world.now)
+      return (isEndless ? Extent.forever : excess, "from \(first.lowerBound.inSeconds) to \(last.upperBound.inSeconds)")
+    }
+    return delays.max { $0.excess < $1.excess }
   }
 
   /// A host that has just returned listens, sits out its hold-down and waits for its first verdict.
@@ -79,20 +88,15 @@ struct Availability {
   }
 
   /// A probe that holds a connection notices a crash at once. Other failures are counted, and then probed afresh.
-  private func verdictAt(_ host: Int, asOf time: Int64) -> Int64 {
+  private func verdictAt(_ host: Int, in failure: ClosedRange<Int64>) -> Int64 {
     guard let probe = group.printed.probes.first else { return .max / 2 }
-    let failed: Int64 = since(time) { $0.services[host] != .well }
-    let isCrash: Bool = since(time) { $0.services[host] == .ill } == failed
+    let failed: Int64 = since(failure.lowerBound) { $0.services[host] != .well }
+    let isCrash: Bool = since(failure.upperBound - 1) { $0.services[host] == .ill } == failed
     let wasCalm: Bool = since(failed - 1) { $0.isHealthy(host) && $0.up.contains(host) } < history.began
     let verdict: Duration =
       probe.holdsConnection && isCrash && wasCalm
       ? probe.specification.debounce : probe.hangVerdict + probe.specification.timeout
-    let followsHook: Bool = world.judge.hooks.contains {
-      $0.host == host && ($0.time.lowerBound...$0.time.upperBound + Self.afterHook.nanoseconds).contains(failed)
-    }
-    // An attempt that spans an absence does not count.
-    let returned: Int64 = since(time) { $0.up.contains(host) } + probe.specification.timeout.nanoseconds
-    return max(failed, returned) + verdict.nanoseconds + (followsHook ? Self.grace.nanoseconds : 0)
+    return failed + verdict.nanoseconds
   }
 
   /// Since when something has held at a time; long ago if it has since the history began.
@@ -103,13 +107,17 @@ struct Availability {
 
   private var overlap: Finding? {
     let overlaps: [ClosedRange<Int64>] = group.stretches(until: world.now) { $0.answering.count > 1 }
-    if world.plan.hasQuorum(group.index) {
-      return overlaps.first.map { Finding(.twoDespiteQuorum, "two hosts answer at \($0.lowerBound.inSeconds)") }
-    }
-    let cuts: [ClosedRange<Int64>] = history.incidents.filter { $0.kind == .cut }.map {
+    let hasQuorum: Bool = world.plan.hasQuorum(group.index)
+    let cuts: [ClosedRange<Int64>] = history.incidents.filter { !hasQuorum && $0.kind.port != nil }.map {
       $0.began...($0.ended ?? world.now) + world.checks.answers.settling(world)
     }
-    return overlaps.first { overlap in !cuts.contains { $0.overlaps(overlap) } }
-      .map { Finding(.twoWithoutPartition, "two hosts answer at \($0.lowerBound.inSeconds)") }
+    return overlaps.filter { overlap in !cuts.contains { $0.overlaps(overlap) } }.max { $0.length < $1.length }.map {
+      let text: String = "two hosts answer at \($0.lowerBound.inSeconds)"
+      return Finding(hasQuorum ? .twoDespiteQuorum : .twoWithoutPartition, text, for: $0.length)
+    }
   }
+}
+
+extension ClosedRange<Int64> {
+  fileprivate var length: Duration { .nanoseconds(upperBound - lowerBound) }
 }

@@ -16,6 +16,11 @@ extension Incident {
       .long: fault.span > GroupSettings.defaultRideThrough,
       .brief: fault.span <= plan.interval * 5,
       .repeated: fault.times > 1,
+      .lasting: fault.isLasting,
+      .stalling: fault.hasStalls,
+      .network: kind.port != nil,
+      .probed: kind.failsProbe,
+      .afterHook: world.judge.hooks.contains { $0.host == host && world.now <= $0.time.upperBound + 3_000_000_000 },
       .overlapping: recent.contains { $0.host != host },
       .relapse: recent.contains { $0.host == host },
       .master: host == group.lastServer,
@@ -30,6 +35,9 @@ extension Incident {
       .onSecond: group.lastServer != plan.best,
       .maintenance: !world.judge.operators.inMaintenance.isEmpty,
       .draining: !drainers.isEmpty,
+      .nodeOff: world.hosts.contains { !$0.isPowered },
+      .sharedFailure: members.allSatisfy { world.failsSecondProbe(of: group.index, on: $0) },
+      .secondPath: plan.paths > 1,
       .thirdNode: members.count > 2,
       .quorum: plan.hasQuorum(group.index),
       .etcd: plan.arbiterLoss != nil,
@@ -45,7 +53,8 @@ extension Incident {
       .noRideThrough: group.printed.settings.rideThrough == .zero,
       .hooks: plan.hasHooks || plan.hasMasterHook,
       .restartingHook: world.restartTime > .zero,
-      .slowRestart: world.restartTime * 2 > Availability.grace,
+      .slowRestart: world.restartTime * 2 > .seconds(15),
+      .lateListener: world.hosts[host].hooks == .launching(world.restartTime),
       .backupHook: plan.hasHooks && plan.hasMasterHook,
       .handoverOnly: !plan.manual.isEmpty,
     ]
@@ -55,7 +64,5 @@ extension Incident {
 
 extension World {
   /// The longest time that a hook takes to restart a service.
-  var restartTime: Duration {
-    hosts.map { if case .restarting(let span) = $0.hooks { span } else { .zero } }.max() ?? .zero
-  }
+  var restartTime: Duration { hosts.map(\.hooks.restartTime).max() ?? .zero }
 }

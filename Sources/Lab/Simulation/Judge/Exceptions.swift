@@ -10,17 +10,26 @@ package struct Exceptions: Sendable {
     package fileprivate(set) var reason: String = ""
     /// For a limit, the section of the manual that states it.
     package fileprivate(set) var manual: String?
-    /// Whether single faults with single settings do not show it.
+    /// Whether it applies only to a pair of faults or of settings.
     package fileprivate(set) var needsPairs: Bool = false
     fileprivate var symptoms: Set<Finding.Symptom> = []
-    /// One of these must hold, and each of its clauses for some fault.
+    fileprivate var bound = Extent()
+    /// One of these must hold, and each of its clauses for another fault.
     fileprivate var conditions: [[Clause]] = []
 
     package var description: String { "\(kind == .limit ? "limit" : "known fault") \(name)" }
 
     func excuses(_ finding: Finding) -> Bool {
-      symptoms.contains(finding.symptom)
-        && conditions.contains { clauses in clauses.allSatisfy { finding.faults.contains(where: $0.holds) } }
+      symptoms.contains(finding.symptom) && bound.covers(finding.extent)
+        && conditions.contains { Self.holds($0[...], for: finding.faults) }
+    }
+
+    private static func holds(_ clauses: ArraySlice<Clause>, for faults: [[Set<Circumstance>]]) -> Bool {
+      guard let first = clauses.first else { return true }
+      return faults.indices.contains { index in
+        faults[index].contains(where: first.holds)
+          && holds(clauses.dropFirst(), for: Array(faults[..<index] + faults[(index + 1)...]))
+      }
     }
 
     private static let unknownWord: String =
@@ -33,6 +42,9 @@ package struct Exceptions: Sendable {
       case "why": reason += (reason.isEmpty ? "" : " ") + value
       case "manual": manual = String(value)
       case "needs" where value == "pairs": needsPairs = true
+      case "at-most":
+        guard let extent = Extent(parsing: value) else { return "expected a time, moves or both, as in `3s 2 moves`" }
+        bound = extent
       case "finds":
         for word in value.split(separator: " ") {
           guard let symptom = Finding.Symptom(rawValue: String(word)) else { return "`\(word)` is no symptom" }
@@ -42,7 +54,7 @@ package struct Exceptions: Sendable {
         let clauses: [Clause?] = value.split(separator: ";", omittingEmptySubsequences: false).map(Clause.init)
         guard !clauses.isEmpty, clauses.allSatisfy({ $0 != nil }) else { return Self.unknownWord }
         conditions.append(clauses.compactMap(\.self))
-      default: return "expected `why`, `manual`, `finds`, `when` or `needs pairs`"
+      default: return "expected `why`, `manual`, `finds`, `at-most`, `when` or `needs pairs`"
       }
       return nil
     }
@@ -50,6 +62,8 @@ package struct Exceptions: Sendable {
     fileprivate var isComplete: Bool {
       !name.isEmpty && !reason.isEmpty && !symptoms.isEmpty && !conditions.isEmpty
         && (kind == .limit) == (manual != nil)
+        && symptoms.contains(where: \.isTimed) == (bound.time != nil)
+        && symptoms.contains { !$0.isTimed } == (bound.moves != nil)
     }
   }
 
@@ -79,6 +93,13 @@ package struct Exceptions: Sendable {
 
   package init() {}
 
+  /// The same entries, of which those for pairs excuse nothing.
+  var forSingles: Exceptions {
+    var copy: Exceptions = self
+    for index in entries.indices where entries[index].needsPairs { copy.entries[index].symptoms = [] }
+    return copy
+  }
+
   package init(parsing text: String) throws(ScenarioError) {
     var heads: [Int] = []
     for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
@@ -99,7 +120,8 @@ package struct Exceptions: Sendable {
     }
     for (entry, line) in zip(entries, heads) where !entry.isComplete {
       let problem: String =
-        "an entry needs a name, `why`, `finds` and `when`, and a limit, unlike a fault, also `manual`"
+        "an entry needs a name, `why`, `finds`, `when` and `at-most` in the units of its symptoms; "
+        + "a limit, unlike a fault, also needs `manual`"
       throw ScenarioError(line: line, text: "\(entry)", problem: problem)
     }
   }

@@ -11,6 +11,7 @@ package struct Finding: Hashable, Sendable, CustomStringConvertible {
     case connectionLost = "connection-lost"
     case drainLost = "drain-lost"
     case handoverUndone = "handover-undone"
+    case hungClient = "hung-client"
     case extraMoves = "extra-moves"
     case restless
     case wrongCause = "wrong-cause"
@@ -21,11 +22,17 @@ package struct Finding: Hashable, Sendable, CustomStringConvertible {
     case notOne = "not-one"
     case notBest = "not-best"
 
+    /// Whether its extent is a time. Otherwise it is the number of moves in the history.
+    var isTimed: Bool {
+      [.unserved, .deadService, .falseOutage, .twoDespiteQuorum, .twoWithoutPartition].contains(self)
+    }
+
     package var property: String {
       switch self {
       case .unserved, .deadService: "Served"
       case .needlessMove, .needlessReset: "No needless move"
       case .placeLost, .connectionLost, .drainLost, .handoverUndone: "Place kept"
+      case .hungClient: "Told"
       case .extraMoves, .restless: "Settles"
       case .wrongCause, .falseOutage, .falseSplitBrain: "Truthful"
       case .twoDespiteQuorum: "I1"
@@ -37,21 +44,38 @@ package struct Finding: Hashable, Sendable, CustomStringConvertible {
 
   package let symptom: Symptom
   package let text: String
-  /// The circumstances of each of the history's faults.
-  package internal(set) var faults: [Set<Circumstance>] = []
+  package internal(set) var extent: Extent
+  /// The circumstances of each of the history's faults, on each host and at each repetition.
+  var faults: [[Set<Circumstance>]] = []
   /// The positions of the exceptions that excuse it.
   package internal(set) var excuses: [Int] = []
 
-  init(_ symptom: Symptom, _ text: String) { (self.symptom, self.text) = (symptom, text) }
+  init(_ symptom: Symptom, _ text: String, for time: Duration? = nil) {
+    self.symptom = symptom
+    self.text = text
+    extent = Extent(time: time)
+  }
 
-  package var description: String { "\(symptom.rawValue): \(text)" }
+  /// The text, with what an exception would have to state.
+  var details: String {
+    let words: [String] = faults.map { fault in
+      Set(fault.map { $0.map(\.description).sorted().joined(separator: " ") }).sorted().joined(separator: " / ")
+    }
+    return "\(text) [\(extent)] [\(words.joined(separator: "; "))]"
+  }
+
+  package var description: String { "\(symptom.rawValue): \(text) [\(extent)]" }
 }
 
 /// A fact about a fault, the cluster that it hits, or the state that the cluster is in then.
 package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
   package enum Fact: String, Hashable, Sendable, CaseIterable {
     // The fault. A long one outlasts the default ride-through, and a brief one no more than five intervals.
-    case long, brief, repeated
+    case long, brief, repeated, lasting, stalling
+    /// It hits the network, or only a probe can notice it.
+    case network, probed
+    /// It begins while a hook runs on its host, or within 3 s after one.
+    case afterHook = "after-hook"
     /// It begins while another host still has a fault of its own, or has only just recovered.
     case overlapping
     /// It begins while the same host still has an earlier fault, or has only just recovered.
@@ -65,8 +89,11 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case handedOver = "handed-over"
     case onSecond = "on-second"
     case maintenance, draining
+    case nodeOff = "node-off"
+    case sharedFailure = "shared-failure"
     // The settings.
     case thirdNode = "third-node"
+    case secondPath = "second-path"
     case quorum, etcd, debounce, drain, weight, drop, role, bgp, timeout
     case noPreempt = "no-preempt"
     case preemptDelay = "preempt-delay"
@@ -75,6 +102,7 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case restartingHook = "restarting-hook"
     /// The restart takes longer than half of a hook's grace.
     case slowRestart = "slow-restart"
+    case lateListener = "late-listener"
     /// The `backup` and `fault` hooks do what the `master` hook does.
     case backupHook = "backup-hook"
     case handoverOnly = "handover-only"

@@ -81,6 +81,7 @@ struct GroupHistory {
     home = Moment(of: index, lastServer: nil, world).server
     isHandedOver = home != nil && world.judge.operators.targets[index] == home
     (starts, lastServer) = (world.hosts.map(\.startedAt), home)
+    if index == 0 { world.waitingClients.keepServed(by: home) }
     if let home { world.connect(to: index, on: home, for: .seconds(86_400)) }
     world.clients.watched += world.clients.connections.filter { $0.group == index && !$0.isBroken }
     world.clients.connections.removeAll { $0.group == index }
@@ -116,6 +117,11 @@ struct GroupHistory {
       world.clients.watched.removeAll { $0.number == connection.number }
       world.transcript.note("\(name): the connection to \(Plan.names[connection.host]) is reset", at: "══", world.now)
     }
+  }
+
+  /// Whether clients were neglected in the last two seconds. A host that keeps stalling interrupts that for less.
+  func isNeglected(until end: Int64) -> Bool {
+    stretches(until: end, where: \.isNeglected).last.map { end - $0.upperBound < 2_000_000_000 } ?? false
   }
 
   /// The stretches of time in which something held without a break.

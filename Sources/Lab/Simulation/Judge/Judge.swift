@@ -2,10 +2,11 @@
 // says of itself excuses nothing. Docs/Design/Testing.md, "The sweep", states the properties.
 
 import Base
-import Election
 
 /// Records a history, and finds what it breaks.
 final class Judge {
+  /// Whether the scenario will ask for a verdict.
+  let isExpected: Bool
   var operators = Operators()
   /// When each hook ran, and where.
   var hooks: [(host: Int, time: ClosedRange<Int64>)] = []
@@ -20,8 +21,13 @@ final class Judge {
   private static let settling: Duration = .seconds(12)
   /// A cluster in which nothing has happened for so long is at rest. That is longer than a ride-through.
   private static let quiet: Duration = .seconds(5)
+  /// A client that has waited for so long after everything else has settled waits forever.
+  private static let patience: Duration = .seconds(15)
 
-  init(_ exceptions: Exceptions) { self.exceptions = exceptions }
+  init(_ exceptions: Exceptions, isExpected: Bool) {
+    self.exceptions = exceptions
+    self.isExpected = isExpected
+  }
 
   func beginHistory(_ world: World) -> History {
     if let history { return history }
@@ -49,6 +55,7 @@ final class Judge {
     run(world, upTo: .nanoseconds(deadline - world.now) + quiet) {
       history.groups.allSatisfy { Rest(of: $0, world).hasLasted(quiet, history) }
     }
+    run(world, upTo: Self.patience) { !history.groups.contains { $0.isNeglected(until: world.now) } }
     guard world.violation == nil else { return }
     for group in history.groups {
       let found: [Finding?] =
@@ -56,8 +63,7 @@ final class Judge {
         + Placement(of: group, history, until: min(settled, world.now), world).findings
         + Rest(of: group, world).findings(quietSince: deadline, history)
         + Truthfulness(of: group, history, world).findings
-      let faults: [Set<Circumstance>] = history.incidents.map { $0.circumstances[group.index] }
-      for finding in found.compactMap(\.self) { report(finding, of: faults, world) }
+      for finding in found.compactMap(\.self) { report(finding, of: group, history, world) }
     }
     (self.history, world.clients.watched) = (nil, [])
     if let finding = findings.first(where: \.excuses.isEmpty) { world.violate(finding.symptom.property, "\(finding)") }
@@ -68,12 +74,15 @@ final class Judge {
     let ridesThrough: Bool = history.groups.allSatisfy { $0.printed.settings.rideThrough > .zero }
     let losses: [Incident] = history.incidents.filter { !ridesThrough || $0.fault.times == 1 }
     let faults: Int = Dictionary(grouping: losses, by: \.host).values.map(\.count).max() ?? 0
-    return hasPast ? Damping.longest : faults < 2 ? .zero : Damping.first.doubled(faults - 2, atMost: Damping.longest)
+    let longest: Duration = .seconds(300)
+    return hasPast ? longest : faults < 2 ? .zero : Duration.seconds(5).doubled(faults - 2, atMost: longest)
   }
 
-  private func report(_ found: Finding, of faults: [Set<Circumstance>], _ world: World) {
+  private func report(_ found: Finding, of group: GroupHistory, _ history: History, _ world: World) {
     var finding: Finding = found
-    finding.faults = faults
+    if !finding.symptom.isTimed { finding.extent.moves = group.moves.count }
+    finding.faults = Dictionary(grouping: history.incidents, by: \.infliction).sorted { $0.key < $1.key }
+      .map { $0.value.map { $0.circumstances[group.index] } }
     finding.excuses = exceptions.entries.indices.filter { exceptions.entries[$0].excuses(finding) }
     findings.append(finding)
     let excuse: String = finding.excuses.first.map { " (\(exceptions.entries[$0]))" } ?? ""

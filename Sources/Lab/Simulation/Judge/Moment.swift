@@ -15,6 +15,8 @@ struct Moment: Equatable {
   /// Each host's service, and the hosts on which a hook restarts it.
   let services: [Command.Service]
   let restarting: [Int]
+  /// The hosts whose service works, though a probe fails: it is full, or the second probe fails.
+  let impaired: [Int]
 
   init(of group: Int, lastServer: Int?, _ world: World) {
     let (plan, all): (Plan, Range<Int>) = (world.plan, world.hosts.indices)
@@ -22,27 +24,43 @@ struct Moment: Equatable {
     server = world.nextHop(of: group).flatMap { [answering] in answering.contains($0) ? $0 : nil }
     services = world.hosts.map { $0.services[group][0].state }
     restarting = all.filter { world.now < world.hosts[$0].restartEnds }
-    up = all.filter { index in
+    impaired = all.filter { world.failsSecondProbe(of: group, on: $0) || group == 0 && world.load(on: $0) != .normal }
+    let voters: [Int] = all.filter { index in
       let host: SimulatedHost = world.hosts[index]
-      return host.agent?.isStopped == false && !host.isIsolated && world.checks.wire.stoppedAt[index] < host.startedAt
+      return host.agent?.isStopped == false && host.port.works(on: plan.paths - 1)
+        && world.checks.wire.stoppedAt[index] < host.startedAt
     }
+    up = voters.filter { world.hosts[$0].port.works() }
     // Each node forms a majority with etcd.
-    let hasMajority: Bool = !plan.hasQuorum(group) || plan.arbiterLoss != nil || up.count > all.count / 2
+    let hasMajority: Bool = !plan.hasQuorum(group) || plan.arbiterLoss != nil || voters.count > all.count / 2
     candidates = up.filter { index in
       let isHealthy: Bool = world.hosts[index].service(of: group, at: world.now) == .well
       return hasMajority && plan.priority(of: index) > 0 && !world.judge.operators.inMaintenance.contains(index)
         && (index == lastServer || !plan.manual.contains(index))
         && (isHealthy || plan.whenAllFail == .keep || plan.hasWeight)
+        && (plan.whenAllFail == .keep || !world.failsSecondProbe(of: group, on: index))
     }
   }
 
   func isHealthy(_ host: Int) -> Bool { services[host] == .well && !restarting.contains(host) }
 
-  /// Whether clients get answers from the service.
-  var isServed: Bool { server.map(isHealthy) ?? false }
+  /// Whether all of a host's probes would pass.
+  func isFit(_ host: Int) -> Bool { isHealthy(host) && !impaired.contains(host) }
+
+  /// Whether all clients get answers from the service.
+  var isServed: Bool { server.map(isFit) ?? false }
+
+  /// Whether clients reach no host or a failed service, though another host could do better.
+  var isNeglected: Bool {
+    server.map { services[$0] != .well && candidates.contains(where: isHealthy) } ?? !candidates.isEmpty
+  }
 }
 
 extension World {
+  func failsSecondProbe(of group: Int, on host: Int) -> Bool {
+    plan.hasSecondProbe && hosts[host].services[group][1].state != .well
+  }
+
   /// The host to which the router sends the packets for a group's first VIP; nil if they get nowhere.
   func nextHop(of group: Int) -> Int? {
     guard let address = addresses(of: group).first else { return nil }

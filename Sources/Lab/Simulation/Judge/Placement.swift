@@ -21,7 +21,9 @@ struct Placement {
   var findings: [Finding?] {
     guard let home = group.home else { return [] }
     let own: [Incident] = troubles(of: home)
-    let hasEnded: Bool = history.incidents.allSatisfy { ($0.ended ?? .max) < horizon - Self.returnTime.nanoseconds }
+    let hasEnded: Bool = history.incidents.allSatisfy {
+      $0.fault.isLasting && $0.host != home || ($0.ended ?? .max) < horizon - Self.returnTime.nanoseconds
+    }
     // Groups share the service, so a hook of another group's move may restart it.
     let isRestarted: Bool =
       world.restartTime > .zero && history.groups.contains { $0.index != group.index && !$0.moves.isEmpty }
@@ -38,7 +40,9 @@ struct Placement {
   private func troubles(of host: Int) -> [Incident] {
     history.incidents.filter { incident in
       guard incident.host == host, !incident.kind.isHarmless else { return false }
-      guard incident.kind.service != nil else { return true }
+      guard incident.kind.failsProbe else { return true }
+      // A move takes the load along.
+      guard incident.kind.load == nil else { return false }
       // Faults of the service hit the first group's.
       return group.index == 0 && (incident.order == nil || world.plan.whenAllFail == .drop || movedWhileAlone(incident))
     }
@@ -53,7 +57,10 @@ struct Placement {
   }
 
   private func areHiccups(_ incidents: [Incident], of host: Int) -> Bool {
-    let absences: [ClosedRange<Int64>] = group.stretches(until: world.now) { !$0.up.contains(host) }
+    // While no other host could serve either, nobody has a better claim to the group.
+    let absences: [ClosedRange<Int64>] = group.stretches(until: world.now) {
+      !$0.up.contains(host) && !$0.candidates.isEmpty
+    }
     return incidents.allSatisfy(\.kind.isHiccup)
       && absences.allSatisfy { $0.upperBound - $0.lowerBound < GroupSettings.defaultRideThrough.nanoseconds }
   }
@@ -94,7 +101,7 @@ extension GroupHistory {
   /// The host that should serve at a moment by the priorities; nil where they do not decide.
   func preferred(at moment: Moment, _ plan: Plan) -> Int? {
     guard plan.preempt else { return nil }
-    return moment.candidates.filter(moment.isHealthy).max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) }
+    return moment.candidates.filter(moment.isFit).max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) }
   }
 
   /// When the agent started that had a failback coming at the beginning; nil if none had.

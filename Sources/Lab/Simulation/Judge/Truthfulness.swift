@@ -16,7 +16,7 @@ struct Truthfulness {
     (self.group, self.history, self.world) = (group, history, world)
   }
 
-  var findings: [Finding?] { [wrongCause, falseOutage, falseSplitBrain] }
+  var findings: [Finding?] { [wrongCause, falseOutages.max { !$0.extent.covers($1.extent) }, falseSplitBrain] }
 
   private var wrongCause: Finding? {
     for move in group.moves {
@@ -32,27 +32,27 @@ struct Truthfulness {
   }
 
   private func isTrue(_ reason: Reason, of host: Int, at time: Int64) -> Bool {
-    func had(_ name: String, _ isMeant: (Fault.Kind) -> Bool) -> Bool {
-      history.incidents.contains { Plan.names[$0.host] == name && $0.began <= time && isMeant($0.kind) }
+    func had(_ name: String, _ isMeant: (Fault) -> Bool) -> Bool {
+      history.incidents.contains { Plan.names[$0.host] == name && $0.began <= time && isMeant($0.fault) }
     }
-    func wasAway(_ name: String) -> Bool { had(name) { $0.service == nil && !$0.isHarmless } }
+    func wasAway(_ name: String) -> Bool { had(name, \.isAbsence) }
     func wasUnhealthy(_ name: String) -> Bool {
       guard let other = Plan.names.firstIndex(of: name) else { return false }
       return world.hosts[other].restartEnds > 0
-        || group.moments.contains { $0.time <= time && !$0.moment.isHealthy(other) }
+        || group.moments.contains { $0.time <= time && !$0.moment.isFit(other) }
     }
     switch reason {
     case .masterDead(let node, _, _), .handedOverBy(let node, .unrouted, _), .handedOverBy(let node, .coverage, _):
       return wasAway(node)
     case .masterDied(let node), .masterRestarted(let node):
-      return had(node) { $0.service == nil && $0 != .cut && !$0.isHarmless }
+      return had(node) { $0.isAbsence && $0.kind.port == nil }
     case .masterReleased(let node):
       // A master also lets go when the voters are away.
       return wasAway(node) || wasUnhealthy(node) || world.plan.hasQuorum && Plan.names.contains(where: wasAway)
     case .handedOverBy(let node, .probe, _), .handedOverBy(let node, .degraded, _),
       .handedOverBy(let node, .superseded, _):
       return wasUnhealthy(node)
-    case .handedOverBy(let node, .shutdown, _): return had(node) { $0 == .restart || $0 == .reboot }
+    case .handedOverBy(let node, .shutdown, _): return had(node) { $0.kind == .restart || $0.kind == .reboot }
     case .handedOverBy(let node, .maintenance, _):
       return world.judge.operators.inMaintenance.contains { Plan.names[$0] == node }
     case .handedOverBy(_, .operator, _): return world.judge.operators.hasAsked(for: group.index)
@@ -65,16 +65,16 @@ struct Truthfulness {
     }
   }
 
-  private var falseOutage: Finding? {
+  private var falseOutages: [Finding] {
     let downtimes: [ClosedRange<Int64>] = group.stretches(until: world.now) { !$0.isServed }
     // An agent sees a fault begin and end only with a heartbeat, or with an attempt of its probe.
     let attempt: Duration = world.plan.hasProbes ? world.plan.probeInterval.scaled(by: 1 + ProbeSchedule.jitter) : .zero
-    for (began, host, outage) in group.outages {
+    return group.outages.compactMap { began, host, outage in
       let (start, end): (Int64, Int64) = (max(began, history.began), began + (outage.length ?? .zero).nanoseconds)
-      guard end >= history.began else { continue }
+      guard end >= history.began else { return nil }
       let isOfService: Bool =
         outage.cause.text.hasPrefix("probe ")
-        || history.incidents.contains { $0.kind.service != nil && $0.host == host && (start...end).contains($0.began) }
+        || history.incidents.contains { $0.kind.failsProbe && $0.host == host && (start...end).contains($0.began) }
       let detection: Duration = world.timing.detectionTime() + world.checks.wire.patience(in: start...end, world)
       let slack: Int64 = (detection + (isOfService ? attempt : .zero)).nanoseconds
       let seen: Int64 = downtimes.map { max(min($0.upperBound, end) - max($0.lowerBound, start), 0) }.reduce(0, +)
@@ -82,15 +82,15 @@ struct Truthfulness {
       let isUnseen: Bool =
         end - start > world.plan.interval.nanoseconds / 2
         && !downtimes.contains { $0.overlaps(start - slack...end + slack) }
-      guard end - start - seen > slack || isUnseen else { continue }
+      guard end - start - seen > slack || isUnseen else { return nil }
       let figures: String =
         "\(Duration.nanoseconds(end - start).readable), and clients saw \(Duration.nanoseconds(seen).readable)"
       return Finding(
         .falseOutage,
-        "\(Plan.names[host]) reports an outage from \(start.inSeconds) (\(outage.cause.text)) of \(figures)"
+        "\(Plan.names[host]) reports an outage from \(start.inSeconds) (\(outage.cause.text)) of \(figures)",
+        for: .nanoseconds(end - start - seen)
       )
     }
-    return nil
   }
 
   private var falseSplitBrain: Finding? {

@@ -51,7 +51,7 @@ extension World {
 
   /// Whether packets pass between the routers and a host.
   func isLinked(_ host: Int) -> Bool {
-    hosts[host].isPowered && !hosts[host].isAsleep && !hosts[host].isDown(0) && !hosts[host].isIsolated
+    hosts[host].isPowered && !hosts[host].isAsleep && !hosts[host].isDown(0) && hosts[host].port.works()
   }
 
   /// Opens and closes sessions, and lets the routers follow.

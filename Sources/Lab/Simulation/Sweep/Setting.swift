@@ -12,6 +12,10 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
   case hooksWithRideThrough = "hooks-with-ride-through"
   case quickRestartHook = "quick-restart-hook"
   case slowRestartHook = "slow-restart-hook"
+  /// The service listens only five seconds after the hook has restarted it.
+  case lateListener = "late-listener"
+  case secondPath = "second-path"
+  case twoProbes = "two-probes"
   case tcpProbe = "tcp-probe"
   case debounce, weight, drop, role, bgp
   case handoverOnly = "handover-only"
@@ -38,7 +42,9 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
     case .drain: plan.drain = .seconds(10)
     case .slowHooks: plan.hasHooks = true
     case .hooksWithRideThrough: (plan.hasHooks, plan.rideThrough) = (true, .seconds(3))
-    case .quickRestartHook, .slowRestartHook: plan.hasMasterHook = true
+    case .quickRestartHook, .slowRestartHook, .lateListener: plan.hasMasterHook = true
+    case .secondPath: plan.paths = 2
+    case .twoProbes: plan.hasSecondProbe = true
     case .tcpProbe: plan.defaultProbe = .tcp
     case .debounce: plan.debounce = .seconds(1)
     case .weight: plan.hasWeight = true
@@ -49,6 +55,9 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
     case .timeout: (plan.interval, plan.beats) = (.seconds(1), 10)
     }
   }
+
+  /// Hooks that begin only with the fault, since the cluster might otherwise never reach its situation.
+  var laterHooks: Command.Hooks? { self == .lateListener ? .launching(.seconds(5)) : nil }
 
   private var hooks: Command.Hooks? {
     switch self {

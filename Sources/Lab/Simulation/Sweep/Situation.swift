@@ -14,6 +14,11 @@ package enum Situation: String, Hashable, Sendable, CaseIterable {
   case standbyInMaintenance = "second-in-maintenance"
   /// The master stalls, and a standby has just taken over.
   case rideThrough = "ride-through"
+  /// A node has been shut down, and stays off.
+  case firstOff = "first-off"
+  case secondOff = "second-off"
+  /// The second probe fails on all nodes, and the services work.
+  case sharedFailure = "shared-failure"
 
   /// The commands that start a cluster and bring this about; nil if it cannot be in this situation.
   ///
@@ -41,6 +46,7 @@ package enum Situation: String, Hashable, Sendable, CaseIterable {
     let fail: (Int) -> Command = { .probe($0, group: 0, name: "http", .erring, by: nil) }
     let move: [Command] = plan.followsPrimary ? Self.switchover(to: last) : [.handover(members[0], group: 0, to: last)]
     let verdict: Command = .advance(rest + plan.probeInterval * 8)
+    let shutDown: (Int) -> [Command] = { [.stop($0), .advance(rest), .powerOff($0), .advance(.seconds(1))] }
     switch self {
     case .steady: return []
     case .onSecond: return nil
@@ -52,6 +58,11 @@ package enum Situation: String, Hashable, Sendable, CaseIterable {
       return plan.hasProbes ? members.dropFirst().map(fail) + [verdict, fail(members[0]), verdict] : nil
     case .masterInMaintenance: return [.maintenance(members[0], on: true, nil), .advance(rest)]
     case .standbyInMaintenance: return [.maintenance(members[1], on: true, nil), .advance(rest)]
+    case .firstOff: return plan.followsPrimary || !plan.manual.isEmpty ? nil : shutDown(members[0])
+    case .secondOff: return shutDown(members[1])
+    case .sharedFailure:
+      return plan.hasSecondProbe
+        ? members.map { .probe($0, group: 0, name: "load", .erring, by: nil) } + [verdict] : nil
     case .rideThrough:
       let detection: Duration = plan.interval * 7 / 4
       return [

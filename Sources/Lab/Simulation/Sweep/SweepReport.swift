@@ -9,25 +9,34 @@ package struct SweepReport: Sendable {
     package let text: String
   }
 
+  /// The histories that one exception excuses.
+  package struct Excused: Sendable {
+    package fileprivate(set) var count: Int = 0
+    package fileprivate(set) var first: Combination?
+    /// The worst that any of them needed.
+    package fileprivate(set) var extent = Extent()
+  }
+
   package let exceptions: Exceptions
   package private(set) var histories: Int = 0
-  /// How many histories each exception excuses, and the first of them.
-  package private(set) var excused: [(count: Int, first: Combination?)]
+  package private(set) var excused: [Excused]
   package private(set) var failures: [Failure] = []
 
   package init(_ exceptions: Exceptions) {
     self.exceptions = exceptions
-    excused = exceptions.entries.map { _ in (0, nil) }
+    excused = exceptions.entries.map { _ in Excused() }
   }
 
   package mutating func add(_ findings: [Finding], _ violation: Violation?, of combination: Combination) {
     histories += 1
     // Only the first exception that fits counts, so that one which another covers shows as unused.
     for index in Set(findings.compactMap(\.excuses.first)) {
-      excused[index] = (excused[index].count + 1, excused[index].first ?? combination)
+      excused[index].count += 1
+      excused[index].first = excused[index].first ?? combination
+      for finding in findings where finding.excuses.first == index { excused[index].extent.widen(to: finding.extent) }
     }
     let open: [Finding] = findings.filter(\.excuses.isEmpty)
-    failures += open.map { Failure(combination: combination, kind: $0.symptom.rawValue, text: $0.text) }
+    failures += open.map { Failure(combination: combination, kind: $0.symptom.rawValue, text: $0.details) }
     if open.isEmpty, let violation {
       failures.append(Failure(combination: combination, kind: violation.check, text: violation.text))
     }

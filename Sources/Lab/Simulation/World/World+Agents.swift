@@ -38,6 +38,7 @@ extension World {
     let agent = Agent(node: node, after: hosts[host].lastBootID, incarnation: incarnation, born: born)
     hosts[host].lastBootID = node.bootID
     agent.owesPlan = true
+    if judge.isExpected { agent.resetter = Resetter(of: agent, on: host, self) }
     hosts[host].agent = agent
     // The gate of an earlier incarnation is replaced by a closed one; addresses that no group mentions any more are removed.
     hosts[host].kernel.gate.end()
@@ -52,8 +53,8 @@ extension World {
     give(.input(.start), to: host)
     pursueClaims(host)
     if plan.defaultProbe != nil {
-      agent.probers = settings.groups.enumerated().compactMap { group, settings in
-        settings.probes.first.map { Prober($0, of: group, on: host, incarnation, self) }
+      agent.probers = settings.groups.enumerated().map { group, settings in
+        settings.probes.enumerated().map { Prober($1, at: $0, of: group, on: host, incarnation, self) }
       }
     } else if plan.hasProbes {
       schedule(.probes(host: host, incarnation: incarnation), in: .milliseconds(5))
@@ -69,7 +70,9 @@ extension World {
       return
     }
     // Only the first copy counts with the node, and so with the ledger.
-    if !datagram.isHostile, !datagram.isDamaged, !network.isDelivered(datagram) { noteDelivery(from: from, to: to) }
+    if !datagram.isHostile, !datagram.isDamaged, !datagram.isQueued, !network.isDelivered(datagram) {
+      noteDelivery(from: from, to: to)
+    }
     guard hosts[to].isPowered, !hosts[to].isAsleep else { return }
     give(.datagram(datagram), to: to)
   }
@@ -147,7 +150,10 @@ extension World {
   /// The network is never idle, so every host that is connected receives frames.
   func countFrames(_ host: Int) {
     guard let incarnation = hosts[host].agent?.incarnation else { return }
-    if isLinked(host) { hosts[host].frames += 1 }
+    let state: SimulatedHost = hosts[host]
+    if !state.isAsleep, (0..<plan.paths).contains(where: { !state.isDown($0) && state.port.receives(on: $0) }) {
+      state.frames += 1
+    }
     schedule(.input(.framesCounted(hosts[host].frames), host: host, incarnation: incarnation), in: .microseconds(100))
   }
 

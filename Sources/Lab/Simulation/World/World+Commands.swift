@@ -89,6 +89,7 @@ extension World {
     case .drainFault(let host, let fault): setDrainFault(fault, host)
     case .session(let host, let isUp, let router): setSession(isUp: isUp, with: router, host)
     case .deleteAddress(let host, let group): deleteAddress(of: group, on: host)
+    case .load(let host, let load): hosts[host].load = load
     case .hooks(let host, let hooks): hosts[host].hooks = hooks
     case .probe(let host, let group, let name, let service, let asker):
       guard hosts[host].services.indices.contains(group) else { return }
@@ -99,7 +100,7 @@ extension World {
         hosts[host].services[group][probe] = LocalService(state: service)
       }
       checks.allUnhealthy.serviceChanged(self)
-      for prober in hosts[host].agent?.probers ?? [] { prober.serviceChanged(self) }
+      servicesChanged(on: host)
     case .database(let host, let group, let step):
       databases.apply(step, at: GroupOnHost(host: host, group: group))
       // The checks know only healthy and unhealthy services.
@@ -145,7 +146,11 @@ extension World {
           if bothWays { network.block(from: b, to: a) }
         }
       }
-    case .isolate(let host, let isOn): isolate(host, isOn)
+    case .port(let host, let trouble, let isOn):
+      setPort(
+        of: host,
+        isOn ? hosts[host].port.troubles.union([trouble]) : hosts[host].port.troubles.subtracting([trouble])
+      )
     case .heal: heal()
     case .arbiter(let fault): apply(fault)
     case .weather(let from, let to, let path, let weather):
@@ -167,20 +172,9 @@ extension World {
     }
   }
 
-  private func isolate(_ host: Int, _ isOn: Bool) {
-    hosts[host].isIsolated = isOn
-    for other in hosts.indices where other != host && (isOn || !hosts[other].isIsolated) {
-      setCut(isOn, host, other, nil)
-      setCut(isOn, other, host, nil)
-    }
-    apply(Command.ArbiterFault.cut(host))
-    if !isOn { arbiter.cutFrom.remove(host) }
-    look()
-  }
-
   private func heal() {
     for a in hosts.indices {
-      if hosts[a].isIsolated { isolate(a, false) }
+      if !hosts[a].port.troubles.isEmpty { setPort(of: a, []) }
       for b in hosts.indices where a != b { setCut(false, a, b, nil) }
     }
   }
@@ -241,6 +235,7 @@ extension World {
       hosts[host].lateness = SimulatedHost.usualLateness
       hosts[host].stall = (0, .zero)
       hosts[host].traps = []
+      hosts[host].load = .normal
       hosts[host].forwarder.fault = .none
       if !routers.speakers[host].refusing.isEmpty { schedule(.look, in: .zero) }
       routers.speakers[host].refusing = []

@@ -58,6 +58,7 @@ extension World {
   /// Carries one effect out; how the lease was lost, if it was.
   private func carryOut(_ effect: Effect, _ host: Int) -> LeaseLoss? {
     checks.hiccups.willCarryOut(effect, host, self)
+    hosts[host].agent?.resetter?.follow(effect)
     switch effect {
     case .limit: break
     case .allowAddresses(let until): hosts[host].agent?.addressesUntil = until
@@ -193,8 +194,9 @@ extension World {
       var arriving = datagram
       arriving.bytes = copy.bytes
       arriving.isDamaged = copy.bytes != datagram.bytes
+      arriving.isQueued = network.queueing(on: route) > timing.lease
       // What was damaged on the way is as good as lost.
-      isSound = isSound || !arriving.isDamaged
+      isSound = isSound || !arriving.isDamaged && !arriving.isQueued
       schedule(.arrival(arriving), in: copy.delay)
     }
     if !isSound { noteLoss(from: route.from, to: route.to, sentAt: now) }
@@ -351,31 +353,6 @@ extension World {
     guard operation.kind != .refresh else { return }
     let answer = Input.addressesChanged(group: operation.group, operation: operation.operation, failure: failure)
     schedule(.input(answer, host: host, incarnation: operation.incarnation), in: .microseconds(20))
-  }
-}
-
-extension Command.EffectKind {
-  init(_ effect: Effect) {
-    self =
-      switch effect {
-      case .send, .advertise: .send
-      case .beginLease: .begin
-      case .renewLease: .renew
-      case .openGate: .open
-      case .closeGate, .drainGate, .stopForwarding, .withdrawRoutes: .close
-      case .refreshAddresses, .countConnections, .probeAfresh: .refresh
-      case .obituary: .obituary
-      case .addAddresses, .forward: .add
-      case .removeAddresses, .drainAddresses: .remove
-      case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
-        .announce
-      case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
-        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepHandoverOnly, .keepMasterTerm, .keepHandover,
-        .retimeGate,
-        .countFrames, .keepIncumbency:
-        .keep
-      case .answer: .answer
-      }
   }
 }
 

@@ -14,7 +14,7 @@ extension World {
       switch hosts[host].hooks {
       case .quick(let span): (min(hosts[host].luck.span(.zero...span), Plan.hookTimeout), nil)
       case .refusing(let span): (min(hosts[host].luck.span(.zero...span), Plan.hookTimeout), "exited with status 1")
-      case .restarting: (.milliseconds(5), nil)
+      case .restarting, .launching: (.milliseconds(5), nil)
       case .hanging: (Plan.hookTimeout, "stopped")
       }
     reportProgress(ofHookOf: group, lasting: span, succeeds: refusal == nil, host)
@@ -35,9 +35,10 @@ extension World {
       switch hosts[host].hooks {
       case .quick(let span), .refusing(let span): min(span, Plan.hookTimeout)
       case .hanging: Plan.hookTimeout
-      case .restarting(let span): queueRestart(of: host, incarnation, for: span)
+      case .restarting(let span): queueRestart(of: host, incarnation, for: span, waiting: span)
+      case .launching(let span): queueRestart(of: host, incarnation, for: span, waiting: .milliseconds(50))
       }
-    let succeeds: Bool = if case .restarting = hosts[host].hooks { true } else { hosts[host].hooks.isQuick }
+    let succeeds: Bool = hosts[host].hooks.isQuick || hosts[host].hooks.restartTime > .zero
     reportProgress(ofHookOf: group, lasting: span, succeeds: succeeds, host)
     if hook == .master { schedule(.input(.hookEnded(group: group), host: host, incarnation: incarnation), in: span) }
   }
@@ -52,9 +53,9 @@ extension World {
   }
 
   /// Hooks run one at a time. Returns how long it is until this one has ended.
-  private func queueRestart(of host: Int, _ incarnation: Int, for span: Duration) -> Duration {
+  private func queueRestart(of host: Int, _ incarnation: Int, for span: Duration, waiting: Duration) -> Duration {
     let start: Int64 = max(now + Duration.milliseconds(5).nanoseconds, hosts[host].hooksEnd)
-    hosts[host].hooksEnd = start + span.nanoseconds
+    hosts[host].hooksEnd = start + waiting.nanoseconds
     queue.schedule(.serviceRestarts(host: host, incarnation: incarnation, span), at: start)
     return .nanoseconds(hosts[host].hooksEnd - now)
   }
@@ -72,7 +73,7 @@ extension World {
   func hookChangedServices(of host: Int) {
     // The checks must know of it, and must not take it for a failure whose cost is to be measured.
     checks.willApply(.probe(host, group: 0, name: "http", .erratic, by: host), self)
-    for prober in hosts[host].agent?.probers ?? [] { prober.serviceChanged(self) }
+    servicesChanged(on: host)
     look()
   }
 }

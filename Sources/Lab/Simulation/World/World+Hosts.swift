@@ -51,6 +51,7 @@ extension World {
     hosts[host].clock.goOn(at: now)
     hosts[host].agent = nil
     hosts[host].kernel.powerOff()
+    waitingClients.powerFails(on: host)
     hosts[host].forwarder.removeAll()
     hosts[host].guardian = nil
     endSpeaker(of: host)
@@ -166,6 +167,18 @@ extension World {
     }
   }
 
+  /// Probes and clients that hold a connection notice at once if the service has ended.
+  func servicesChanged(on host: Int) {
+    if hosts[host].service(of: 0, at: now) == .ill { waitingClients.serviceEnds(on: host) }
+    for prober in (hosts[host].agent?.probers ?? []).joined() { prober.serviceChanged(self) }
+  }
+
+  /// The load on a host's service of the first group. The clients follow the VIP.
+  func load(on host: Int) -> Command.Load {
+    hosts[host].load != .normal && nextHop(of: 0) == host && answering(group: 0).contains(host)
+      ? hosts[host].load : .normal
+  }
+
   /// Each probe of a host comes to a result.
   func probe(_ host: Int, _ incarnation: Int) {
     guard let agent = hosts[host].agent, agent.incarnation == incarnation else { return }
@@ -195,7 +208,10 @@ extension World {
     guard let agent = hosts[host].agent, let index = agent.node.index(of: id) else { return }
     // Those come 25 times a second.
     if !plan.followsPrimary { note("\(name(of: id)): probes \(names.joined(separator: ", ")) afresh", of: host) }
-    guard agent.probers.isEmpty else { return agent.probers[index].askAfresh(self) }
+    guard agent.probers.isEmpty else {
+      for prober in agent.probers[index] where names.contains(prober.name) { prober.askAfresh(self) }
+      return
+    }
     for (position, probe) in agent.node.settings.groups[index].probes.enumerated() where names.contains(probe.name) {
       let input: Input = .probe(group: id, name: probe.name, result: ownResult(of: host, index, position))
       // A scheduled result must not overtake it: a real probe makes one attempt at a time, and the order of roles matters.

@@ -32,6 +32,6 @@ extension World {
     guard let weather = network.weatherOfPings(on: pingRoute(from: from, to: to, address)),
       !pingDice.chance(weather.loss)
     else { return nil }
-    return pingDice.span(weather.delay)
+    return pingDice.span(weather.delay) + network.queueing(on: pingRoute(from: from, to: to, address))
   }
 }

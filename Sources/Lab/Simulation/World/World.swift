@@ -38,6 +38,7 @@ package final class World {
   var hosts: [SimulatedHost]
   var network: Network
   var clients = Clients()
+  let waitingClients = WaitingClients()
   var databases = Databases()
   var routers: Routers
   var queue = EventQueue()
@@ -72,7 +73,7 @@ package final class World {
     keepsLines: Bool = false,
     exceptions: Exceptions = .standard
   ) throws(ConfigurationErrors) {
-    judge = Judge(exceptions)
+    judge = Judge(exceptions, isExpected: scenario.commands.contains(.judge))
     self.scenario = scenario
     plan = scenario.plan
     intervals = plan.interval...plan.interval
@@ -134,8 +135,16 @@ package final class World {
     case .input(let input, let host, let incarnation):
       if hosts[host].agent?.incarnation == incarnation { give(.input(input), to: host) }
     case .probes(let host, let incarnation): probe(host, incarnation)
-    case .prober(let timer, let group, let host, let incarnation):
-      if let agent = hosts[host].agent, agent.incarnation == incarnation { agent.probers[group].fire(timer, self) }
+    case .prober(let timer, let group, let probe, let host, let incarnation):
+      if let agent = hosts[host].agent, agent.incarnation == incarnation {
+        agent.probers[group][probe].fire(timer, self)
+      }
+    case .resetter(let step, let host, let incarnation):
+      if let agent = hosts[host].agent, agent.incarnation == incarnation { agent.resetter?.take(step) }
+    case .waitingClient(let step): waitingClients.take(step, self)
+    case .announcement(let address, let host):
+      clients.neighbours[address] = host
+      look()
     case .serviceRestarts(let host, let incarnation, let span): restartServices(of: host, incarnation, for: span)
     case .serviceReturns(let host): hookChangedServices(of: host)
     case .fault(let step): injector.take(step, self)
