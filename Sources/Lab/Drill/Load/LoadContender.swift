@@ -80,8 +80,15 @@ struct LoadSetup: ClusterSetup {
       command += ["--address", "\(Lab.virtualAddress)/\(Lab.prefixLength)", "--probe", "\(Service.port)"]
       try Tool.run(command + lab.hosts.flatMap { ["--node", "\($0.name)=\($0.addresses[0])"] })
     }
-    try Tool.run(["cp", path, lab.directory + "/key", host.directory])
-    try Files.write("node: \(host.name)\n", to: baton.configurationPath(on: host), appending: true)
+    guard var text = Files.text(of: path) else { throw .system("read", path) }
+    // All hosts share one process table, where the name alone would also find the services of the others.
+    let pidFile: String = host.directory + "/service.pid"
+    try Files.write("\(services[host.number].pid)\n", to: pidFile)
+    for name in ["haproxy", "nginx"] {
+      text = text.replacing("process: \"\(name)\"", with: "process: { name: \(name), pidfile: \(pidFile) }")
+    }
+    try Files.write(text + "node: \(host.name)\n", to: baton.configurationPath(on: host))
+    try Tool.run(["cp", lab.directory + "/key", host.directory])
     return try baton.start(on: host, workspace: lab.workspace)
   }
 }
