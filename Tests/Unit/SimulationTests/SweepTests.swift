@@ -35,7 +35,7 @@ struct SweepTests {
       ("", "advance 1s; inflict power 1s on all", [.hungClient]),
       (
         "probes on; default-probe http; weight on",
-        "reload priority b 1; inflict service-hang for good with stalls on master",
+        "reload all priority b 1; inflict service-hang for good with stalls on master",
         [.deadService]
       ),
     ] as [(String, String, [Finding.Symptom])]

@@ -90,6 +90,8 @@ final class TermCheck {
   /// A node that stays master has a greater term than any rival that it has heard.
   private func outlasts(_ record: GroupRecord, _ group: Int, _ host: Int, _ world: World) {
     guard !record.isAnycast, let rival = heardTerms[host][record.id], record.term <= rival else { return }
+    // A stand-in that is giving the group back does not stay.
+    guard record.handover != .offer || record.cause != .hiccup else { return }
     let node = world.hosts[host].agent?.node
     let isHolding = node?.index(of: record.id).map { node?.groups[$0].isHolding == true } ?? false
     if isHolding, world.answering(group: group) == [host] {

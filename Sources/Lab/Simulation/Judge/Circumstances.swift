@@ -12,6 +12,7 @@ extension Incident {
     let recent: [Incident] =
       world.judge.history?.incidents.filter { $0.order == nil && !$0.kind.isHarmless && $0.ended ?? .max > recently }
       ?? []
+    let victims: [Int] = world.judge.history?.incidents.map(\.host) ?? []
     let facts: [Circumstance.Fact: Bool] = [
       .long: fault.span > GroupSettings.defaultRideThrough,
       .brief: fault.span <= plan.interval * 5,
@@ -35,7 +36,7 @@ extension Incident {
       .onSecond: group.lastServer != plan.best,
       .maintenance: !world.judge.operators.inMaintenance.isEmpty,
       .draining: !drainers.isEmpty,
-      .nodeOff: world.hosts.contains { !$0.isPowered },
+      .nodeOff: world.hosts.contains { !$0.isPowered && !victims.contains($0.index) },
       .sharedFailure: members.allSatisfy { world.failsSecondProbe(of: group.index, on: $0) },
       .secondPath: plan.paths > 1,
       .thirdNode: members.count > 2,
