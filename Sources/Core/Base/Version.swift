@@ -18,5 +18,5 @@ package struct Version: Hashable, Comparable, Sendable, CustomStringConvertible,
 
   package var description: String { "\(major).\(minor).\(patch)" }
 
-  package static let current = Version(0, 4, 0)
+  package static let current = Version(0, 5, 0)
 }
