@@ -139,6 +139,9 @@ package func text(of event: Event) -> String {
   case .probeWeighs(let group, let probe, let weight): "\(group): probe \(probe) adds \(weight)"
   case .probeSeen(let group, let probe, let node, let verdict):
     "\(group): \(node) finds of probe \(probe) here: \(verdict)"
+  case .serviceFull(let group, let probe, let isFull): "\(group): probe \(probe) is \(isFull ? "" : "no longer ")full"
+  case .failureFollows(let group, let probe, let masters, let wait):
+    "\(group): probe \(probe) has failed on \(masters) masters, so the move waits for \(wait.spelled)"
   case .linkChanged(let interface, let isUp, _): "link \(interface) is \(isUp ? "up" : "down")"
   case .maintenance(let on): "maintenance \(on ? "begins" : "ends")"
   case .late(let span): "was \(span.readable) late"

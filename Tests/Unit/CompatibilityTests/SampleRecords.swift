@@ -55,6 +55,8 @@ private let events: [Event] = [
   ),
   .leaseLost(.expired),
   .damped(group: "web", losses: 2, for: .seconds(1)),
+  .serviceFull(group: "web", probe: "http", isFull: true),
+  .failureFollows(group: "web", probe: "http", masters: 2, wait: .seconds(10)),
   .configurationsDisagree(Disagreement(group: "web", node: 1, address: address), node: "beta"),
   .addressesDropped(group: "web", MissingAddresses(named: AddressSpans(of: [address])), node: "beta"),
   .arbiterDisputed(ArbiterDispute(node: "beta", theirs: nil, own: StoreIdentity(cluster: 1, mark: 1))),

@@ -35,6 +35,8 @@ extension Event {
     case .probeChanged(_, _, _, let isPassing, _): isPassing ? .info : .warning
     case .probeSeen(_, _, _, let verdict): verdict == .passed ? .info : .warning
     case .probeWeighs: .info
+    case .serviceFull(_, _, let isFull): isFull ? .warning : .info
+    case .failureFollows: .warning
     case .timeoutChanged(let timeout): timeout.cause == nil ? .info : .notice
     case .movePending(_, let move): move == nil ? .info : .warning
     case .rideThrough(_, _, let step): step == .final(.barred) ? .warning : .notice
@@ -64,7 +66,7 @@ extension Event {
       group
     case .configurationsDisagree(let disagreement, _): disagreement.group
     case .addressesDropped(let group, _, _), .movePending(let group, _), .rideThrough(let group, _, _): group
-    case .primary(let group, _): group
+    case .primary(let group, _), .serviceFull(let group, _, _), .failureFollows(let group, _, _, _): group
     case .arbiterDisputed: nil
     case .peerAlive, .peerRestarted, .peerDead, .nearMiss, .peerLeft, .peerObituary, .linkChanged, .maintenance, .late,
       .stoodStill, .timeoutChanged, .leaseLost, .reconfigured, .defect:
@@ -92,6 +94,8 @@ extension Event {
     case .peerAlive, .peerRestarted, .peerDead, .peerLeft, .peerObituary: "peer"
     case .nearMiss: "near-miss"
     case .probeChanged, .probeSeen, .probeWeighs: "probe"
+    case .serviceFull: "full"
+    case .failureFollows: "follows-vip"
     case .linkChanged: "link"
     case .maintenance: "maintenance"
     case .late, .stoodStill: "late"
@@ -146,14 +150,8 @@ extension Event {
     case .peerLeft(let node): "\(node) shut down"
     case .peerObituary(let node):
       "the guardian on \(node) reports that its agent died or hung, and has released its VIPs"
-    case .probeChanged(let group, let probe, let node, let isPassing, let detail):
-      "\(group): probe \(probe)\(node.map { " of \($0), run from this node," } ?? "") "
-        + (isPassing ? "passes" : "fails: \(detail)")
-    case .probeSeen(let group, let probe, let node, let verdict):
-      "\(group): probe \(probe) of this node, run from \(node), "
-        + (verdict == .passed ? "passes" : "fails: \(verdict)")
-    case .probeWeighs(let group, let probe, let weight):
-      "\(group): probe \(probe) adds \(weight == 0 ? "nothing" : "\(weight)") to the priority"
+    case .probeChanged, .probeSeen, .probeWeighs, .serviceFull, .failureFollows:
+      "\(group ?? ""): \(probeText?.sentence ?? "")"
     case .linkChanged(let interface, _, isMissing: true): "interface \(interface) does not exist"
     case .linkChanged(let name, let isUp, _): "interface \(name) \(isUp ? "has a carrier" : "lost its carrier")"
     case .maintenance(let on): on ? "maintenance began" : "maintenance ended"
@@ -216,12 +214,7 @@ extension Event {
         "node": node, "silenceMicroseconds": "\(call.silence.nanoseconds / 1000)",
         "limitMicroseconds": "\(call.detectionTime.nanoseconds / 1000)",
       ]
-    case .probeChanged(_, let probe, let node, let isPassing, let detail):
-      ["probe": probe, "verdict": isPassing ? "passing" : "failing", "outcome": detail]
-        .merging(node.map { ["of": $0] } ?? [:]) { first, _ in first }
-    case .probeSeen(_, let probe, let node, let verdict):
-      ["probe": probe, "by": node, "verdict": verdict == .passed ? "passing" : "failing", "outcome": "\(verdict)"]
-    case .probeWeighs(_, let probe, let weight): ["probe": probe, "weight": "\(weight)"]
+    case .probeChanged, .probeSeen, .probeWeighs, .serviceFull, .failureFollows: probeText?.fields ?? [:]
     case .linkChanged(let interface, let isUp, _): ["interface": interface, "carrier": isUp ? "up" : "down"]
     case .maintenance(let on): ["on": "\(on)"]
     case .late(let lateness): ["latenessMicroseconds": "\(lateness.nanoseconds / 1000)"]

@@ -67,6 +67,10 @@ package enum Event: Hashable, Sendable {
   case probeWeighs(group: String, probe: String, weight: Int)
   /// Another node that probes this node's service has reached a verdict.
   case probeSeen(group: String, probe: String, by: String, verdict: ProbeVerdict)
+  /// The service has begun or ceased to turn the probe away while it serves its clients.
+  case serviceFull(group: String, probe: String, isFull: Bool)
+  /// The probe has failed on several masters in a row, so the next move waits.
+  case failureFollows(group: String, probe: String, masters: Int, wait: Duration)
   case linkChanged(interface: String, isUp: Bool, isMissing: Bool = false)
   case maintenance(on: Bool)
   /// The agent woke up late by this duration.
