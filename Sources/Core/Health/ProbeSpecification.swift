@@ -109,6 +109,13 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
     case ignore
   }
 
+  /// Whether an attempt counts as a failure if the service turned it away because it is full.
+  package enum WhenFull: String, Hashable, Codable, Sendable, CaseIterable {
+    /// The attempt does not count, so the probe keeps its verdict.
+    case keep
+    case fail
+  }
+
   /// The probe's name, unique within its group.
   package var name: String
   package var kind: Kind
@@ -133,6 +140,7 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
   /// How the peers' verdicts on this node's service combine with its own, or nil if peers do not probe it. Only a kind
   /// with an `endpoint` can have a rule.
   package var peers: PeerRule?
+  package var whenFull: WhenFull = .fail
 
   /// How long a failure that bypasses `fall` must last.
   package var debounce: Duration { kind.debounce + verdictDebounce }
