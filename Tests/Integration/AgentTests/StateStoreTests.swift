@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import FoundationEssentials
 import NIOEmbedded
 import Testing
 
@@ -25,6 +26,28 @@ struct StateStoreTests {
     }
     store.configure(DriverStage.settings())
     loop.run()
+  }
+
+  /// What the next agent would read, once all changes are written.
+  private func remembered() throws -> Node.Memory {
+    loop.run()
+    loop.advanceTime(by: .milliseconds(100))
+    let file = try #require(written.all.last)
+    let bytes = Array(try JSONEncoder().encode(file))
+    let found = try #require(StateFile.read(bytes))
+    return found.file.memory(at: Instant(nanoseconds: 5))
+  }
+
+  @Test func `shared failures are remembered until they end or their group is removed`() throws {
+    store.keepSharedFailures(["dns", "http"], of: Self.web)
+    #expect(try remembered().sharedFailures == [Self.web: ["dns", "http"]])
+    store.keepSharedFailures([], of: Self.web)
+    #expect(try remembered().sharedFailures.isEmpty)
+    store.keepSharedFailures(["dns"], of: Self.web)
+    var settings = DriverStage.settings()
+    settings.groups[0].name = "shop"
+    store.configure(settings)
+    #expect(try remembered().sharedFailures.isEmpty)
   }
 
   @Test func `the configured addresses are written at once, and once`() {

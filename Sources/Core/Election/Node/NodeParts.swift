@@ -58,6 +58,8 @@ extension Node {
     package var roles: [WireID: RoleMemory] = [:]
     /// Each group's `handover-only` list in force.
     package var handoverOnly: [WireID: HandoverOnlyRecord] = [:]
+    /// The names of each group's probes whose failure all nodes shared.
+    package var sharedFailures: [WireID: [String]] = [:]
 
     package init(
       terms: [WireID: UInt64] = [:],
@@ -75,6 +77,7 @@ extension Node {
         incumbency: incumbencies[group],
         role: roles[group],
         handoverOnly: handoverOnly[group],
+        sharedFailures: sharedFailures[group] ?? [],
         wasKilled: wasKilled
       )
     }

@@ -76,7 +76,7 @@ final class HostEffects {
     switch effect {
     // These are handled elsewhere: `limit` by the runner, `answer` by the driver, and the rest by `NodeEffects`.
     case .limit, .answer, .send, .keepTerm, .keepMasterTerm, .keepRole, .keepHandoverOnly, .keepInterval, .keepVoters,
-      .keepMaintenance, .keepHandover, .keepIncumbency:
+      .keepMaintenance, .keepHandover, .keepIncumbency, .keepSharedFailures:
       break
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)
     case .allowAddresses(let until): kernel.deadline = until

@@ -56,6 +56,7 @@ final class NodeEffects: EffectHandler {
     case .keepHandover(let group, let handover): services.store.keepHandover(handover, of: group)
     case .keepIncumbency(let group, let incumbency): services.store.keepIncumbency(incumbency, of: group)
     case .keepHandoverOnly(let group, let record): services.store.keepHandoverOnly(record, of: group)
+    case .keepSharedFailures(let group, let probes): services.store.keepSharedFailures(probes, of: group)
     case .keepRole(let group, let memory): services.store.keepRole(memory, of: group)
     case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
     case .keepInterval(let interval): services.store.keepInterval(interval)

@@ -20,6 +20,8 @@ package struct StateFile: Codable, Equatable {
   var handovers: [String: Handover]?
   /// The groups of which this node is master, by name.
   var incumbencies: [String: Incumbency]?
+  /// The names of the probes whose failure all nodes share, by group name.
+  var sharedFailures: [String: [String]]?
   var isInMaintenance = false
   /// When maintenance ends, by the wall clock: the boot clock does not outlive the host's boot.
   var maintenanceUntil: Timestamp?

@@ -59,6 +59,7 @@ package final class StateStore: Sendable {
       state.file.masterTerms = state.file.masterTerms?.filter { names.contains($0.key) }
       state.file.handovers = state.file.handovers?.filter { names.contains($0.key) }
       state.file.incumbencies = state.file.incumbencies?.filter { names.contains($0.key) }
+      state.file.sharedFailures = state.file.sharedFailures?.filter { names.contains($0.key) }
       state.file.routing = settings.resources.map(\.description)
       state.lastServed.configure(
         local: settings.node.name,
@@ -96,6 +97,11 @@ package final class StateStore: Sendable {
   /// Stores that this node is master of a group; nil removes the record.
   package func keepIncumbency(_ incumbency: Incumbency?, of group: WireID) {
     keep(incumbency, of: group, in: \.incumbencies, at: .afterMoves)
+  }
+
+  /// Stores the names of a group's probes whose failure all nodes share; an empty list removes the record.
+  package func keepSharedFailures(_ probes: [String], of group: WireID) {
+    keep(probes.isEmpty ? nil : probes, of: group, in: \.sharedFailures, at: .afterMoves)
   }
 
   /// Stores the change of master that a journal record describes, if any.
@@ -231,6 +237,7 @@ extension StateFile {
     for (group, stored) in handovers ?? [:] {
       memory.handovers[WireID(name: group)] = LastingHandover(term: stored.term, priorities: stored.priorities)
     }
+    for (group, probes) in sharedFailures ?? [:] { memory.sharedFailures[WireID(name: group)] = probes }
     for (group, role) in roles ?? [:] { memory.roles[WireID(name: group)] = role.memory }
     for (group, list) in handoverOnly ?? [:] { memory.handoverOnly[WireID(name: group)] = list.record }
     return memory

@@ -12,7 +12,8 @@ struct TolerantStateFile: Decodable {
 
   private enum Field: String, CodingKey {
     case terms, isInMaintenance, maintenanceUntil, maintenanceMilliseconds, longestIntervalMicroseconds, addresses,
-      routing, drains, agent, voters, roles, handoverOnly, lastServed, masterTerms, handovers, incumbencies
+      routing, drains, agent, voters, roles, handoverOnly, lastServed, masterTerms, handovers, incumbencies,
+      sharedFailures
   }
 
   init(from decoder: any Decoder) throws {
@@ -48,6 +49,7 @@ struct TolerantStateFile: Decodable {
     file.masterTerms = take([String: UInt64].self, .masterTerms, from: fields)
     file.incumbencies = take([String: Incumbency].self, .incumbencies, from: fields)
     file.handovers = take([String: StateFile.Handover].self, .handovers, from: fields)
+    file.sharedFailures = take([String: [String]].self, .sharedFailures, from: fields)
     damaged.sort()
   }
 

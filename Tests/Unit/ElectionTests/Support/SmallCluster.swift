@@ -113,6 +113,8 @@ struct SmallCluster {
       case .keepMasterTerm(let group, let term): memory.masterTerms[group] = term
       case .keepIncumbency(let group, let incumbency): memory.incumbencies[group] = incumbency
       case .keepHandover(let group, let handover): memory.handovers[group] = handover
+      case .keepSharedFailures(let group, let probes): memory.sharedFailures[group] = probes
+      case .keepRole(let group, let role): memory.roles[group] = role
       default: break
       }
     }

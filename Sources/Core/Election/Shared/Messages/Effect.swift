@@ -102,6 +102,8 @@ package enum Effect: Hashable, Sendable {
   case keepHandover(group: WireID, LastingHandover?)
   /// Save in the state file whether this node is the group's master, so that it can resume after a restart.
   case keepIncumbency(group: WireID, Incumbency?)
+  /// Save in the state file the names of the probes whose failure all nodes share. An empty list clears the entry.
+  case keepSharedFailures(group: WireID, [String])
   /// Save the promotion history of the group's database in the state file.
   case keepRole(group: WireID, RoleMemory)
   /// Save the `handover-only` list that is in force in the state file.
@@ -127,7 +129,7 @@ extension Effect {
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
-      .keepHandoverOnly, .keepMasterTerm, .keepHandover, .keepIncumbency, .countFrames:
+      .keepHandoverOnly, .keepMasterTerm, .keepHandover, .keepIncumbency, .keepSharedFailures, .countFrames:
       false
     }
   }

@@ -27,6 +27,8 @@ struct GroupMemory {
   let incumbency: Incumbency?
   let role: RoleMemory?
   let handoverOnly: HandoverOnlyRecord?
+  /// The names of the probes whose failure all nodes shared.
+  let sharedFailures: [String]
   /// Whether the previous agent was killed in this boot, so that its connections may still be open.
   let wasKilled: Bool
 }
