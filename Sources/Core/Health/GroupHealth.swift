@@ -21,6 +21,11 @@ extension ProbeFault: CustomStringConvertible {
   package var description: String { "\(name): \(outcome.map(String.init(describing:)) ?? "no result yet")" }
 }
 
+extension ProbeResult {
+  /// Whether `when-full: keep` keeps this attempt from counting.
+  package func isExcusedAsFull(by probe: ProbeSpecification) -> Bool { isFull && probe.whenFull == .keep }
+}
+
 /// The probes of one group on this host.
 package struct GroupHealth: Hashable, Codable, Sendable {
   package struct Probe: Hashable, Codable, Sendable {
@@ -120,8 +125,25 @@ package struct GroupHealth: Hashable, Codable, Sendable {
       guard let peer = probes[index].peers.firstIndex(where: { $0.node == node }) else { return nil }
       return probes[index].peers[peer].judgement.record(result, at: now)
     }
+    if result.isExcusedAsFull(by: probes[index].specification) { return probes[index].judgement.excuseFull(result) }
     if result.outcome.isSuccess { probes[index].weight = result.weight }
     return probes[index].judgement.record(result, at: now, isExcused: isExcused)
+  }
+
+  /// Discards a failure that a stall overlapped, if `RiseFall.excuseStall` allows that, and returns whether it did.
+  package mutating func excuseStall(_ outcome: ProbeOutcome, at index: Int, of node: String?, now: Duration) -> Bool {
+    guard let node else { return probes[index].judgement.excuseStall(outcome, at: now) }
+    guard let peer = probes[index].peers.firstIndex(where: { $0.node == node }) else { return false }
+    return probes[index].peers[peer].judgement.excuseStall(outcome, at: now)
+  }
+
+  /// Returns the health as it would be if the named probes passed.
+  package func leavingOut(_ names: some Collection<String>) -> GroupHealth {
+    var rest: GroupHealth = self
+    for index in names.compactMap(index(of:)) {
+      rest.probes[index] = Probe(probes[index].specification, presumed: .passing)
+    }
+    return rest
   }
 
   /// Applies a reloaded list of probes. A probe with the same name keeps its verdict, whatever else changed. A new

@@ -57,6 +57,12 @@ package struct RiseFall: Hashable, Codable, Sendable {
   package private(set) var lastOutcome: ProbeOutcome?
   /// The outcome of the latest failed attempt, or nil if none has failed.
   package private(set) var lastFailure: ProbeOutcome?
+  /// When an attempt last succeeded.
+  package private(set) var passedAt: Duration?
+  /// When the latest attempt ended, if a stall has excused it.
+  package private(set) var stalledAt: Duration?
+  /// Whether a stall has excused an attempt since the last success.
+  private var hasExcusedStall: Bool = false
   /// The warning, if any, of the latest attempt that succeeded or found a role.
   package private(set) var warning: String?
 
@@ -88,10 +94,16 @@ package struct RiseFall: Hashable, Codable, Sendable {
   ///   - isExcused: Whether a failure is counted but may not change the verdict yet.
   package mutating func record(_ result: ProbeResult, at now: Duration, isExcused: Bool = false) -> Change? {
     lastOutcome = result.outcome
+    stalledAt = nil
     guard result.outcome.isEvidence else { return nil }
     let succeeded = result.outcome.isSuccess
     if succeeded || result.evidence != nil { warning = result.warning }
-    if !succeeded { lastFailure = result.outcome }
+    if succeeded {
+      passedAt = now
+      hasExcusedStall = false
+    } else {
+      lastFailure = result.outcome
+    }
     holdDown.note(isSuccess: succeeded, at: now)
 
     let isDecisive: Bool = result.isDecisive || asksRole && result.outcome.deniesRole
@@ -117,6 +129,26 @@ package struct RiseFall: Hashable, Codable, Sendable {
     // A service that fails before its first verdict is starting, not flapping.
     if old != .unknown || succeeded { holdDown.changed(to: succeeded, holdDownLimits, at: now) }
     return Change(from: old, to: state, result: result)
+  }
+
+  /// Discards a failure that a stall overlapped, and returns true. It does so only once between two successes, since a
+  /// host that keeps stalling would otherwise never fail.
+  package mutating func excuseStall(_ outcome: ProbeOutcome, at now: Duration) -> Bool {
+    guard !hasExcusedStall else { return false }
+    hasExcusedStall = true
+    stalledAt = now
+    lastOutcome = outcome
+    return true
+  }
+
+  /// Notes an attempt that a full service has turned away, which neither extends nor ends a streak. A service that is
+  /// seen to serve its clients needs no other first verdict.
+  package mutating func excuseFull(_ result: ProbeResult) -> Change? {
+    lastOutcome = result.outcome
+    stalledAt = nil
+    guard state == .unknown else { return nil }
+    state = .passing
+    return Change(from: .unknown, to: .passing, result: result)
   }
 
   /// When the pending decisive failure will have outlasted `debounce`, or nil if none is pending.

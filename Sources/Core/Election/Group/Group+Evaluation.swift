@@ -17,6 +17,7 @@ extension Group {
       peers.request.takesAnyReport = false
       // The last master decides which nodes are `handover-only`, and whether such a node is a candidate.
       reviewHandoverOnly(&pass)
+      reviewVerdicts(&pass)
       reviewBGPSessions(&pass)
       reviewCandidacy(&pass)
       // Drains are reviewed before the rules run, so that an ended drain no longer entitles this node to take over.
@@ -38,7 +39,7 @@ extension Group {
   /// ping, hook or event.
   private mutating func finish(_ pass: inout Pass) {
     promotion.reviewSlot(&pass)
-    probes.review(of: id, isBackup: publicState == .backup, peers, &pass)
+    probes.review(of: id, isBackup: publicState == .backup || !isMaster && keeping.isEntitled, peers, &pass)
     reviewResumption(&pass)
     reviewLasting(&pass)
     reviewKeeping(&pass)
@@ -200,6 +201,17 @@ extension Group {
   }
 
   // MARK: Reviews
+
+  private mutating func reviewVerdicts(_ pass: inout Pass) {
+    if settings.comparesVerdicts, let master = isMaster ? pass.here : peers.newest(of: peers.masters(pass.context)) {
+      let standsIn: Bool =
+        isMaster ? delivery.rideThrough.isProvisional : peers[master].record?.displaced?.isBarred == false
+      if !standsIn {
+        probes.following.noteMaster(pass.context.ids[master], isNew: publicState != .initial, at: pass.now)
+      }
+    }
+    probes.compare(in: id, settings, peers, &pass)
+  }
 
   private mutating func reviewBGPSessions(_ pass: inout Pass) {
     guard settings.delivery.bgp != nil, election.hasOneMaster else { return delivery.bgpSessions = BGPSessionWatch() }

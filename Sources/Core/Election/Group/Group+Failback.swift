@@ -40,7 +40,8 @@ extension Group {
 
   /// When this node may ask a master of lower rank for the group; nil if it may not.
   private func preemptionTime(of master: Int, _ context: Context) -> Instant? {
-    guard settings.preempt, !isFailbackHeld(context), let record = peers[master].record, record.state == .master,
+    guard settings.preempt, !isFailbackHeld(context), !probes.following.isActive, let record = peers[master].record,
+      record.state == .master,
       record.displaced?.node != context.ids[context.here],
       Rank(record, address: context.addresses[master]) < ownRank(context),
       peers.contenders(above: ownRank(context), in: settings, context).isEmpty

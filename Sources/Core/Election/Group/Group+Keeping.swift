@@ -7,9 +7,12 @@ import Heartbeats
 import Settings
 
 extension Group {
-  /// Whether a probe fails on this node, in a group that is allowed to move to an unhealthy node.
+  /// Whether a probe fails on this node, and it may hold the group all the same: all its failures are shared, or the
+  /// group is its own.
   private func isUnhealthyMember(_ context: Context) -> Bool {
-    guard case .probeFailing? = probes.fault, settings.movesWhileUnhealthy, terms.current > 0 else { return false }
+    guard case .probeFailing? = probes.fault, settings.movesWhileUnhealthy, terms.current > 0,
+      probes.ownHealth.isEligible || isMaster || wasLastMaster || resumption.isInterrupted
+    else { return false }
     // A failing `file` probe always forbids a takeover, because operators use it to take a node out of service.
     let isFenced: Bool = health.probes.contains { probe in
       guard case .watch(.file) = probe.specification.kind else { return false }
@@ -51,7 +54,7 @@ extension Group {
   // MARK: The master
 
   /// Returns the unhealthy node to which this unhealthy master hands over: the old master that is back from a hiccup,
-  /// or else the highest-ranked node if this agent is stopping.
+  /// or else the highest-ranked node, if this agent is stopping or the probes that are not shared speak for that node.
   func unhealthySuccessor(for ineligibility: Ineligibility, _ context: Context) -> (Int, HandoverCause)? {
     guard probes.fault != nil, settings.movesWhileUnhealthy, !peers.hasEligibleNode(context) else { return nil }
     let keepers: [Int] = peers.indices.filter { peers.canKeep($0, context) }
@@ -60,11 +63,17 @@ extension Group {
         && delivery.rideThrough.standsIn(for: context.ids[node])
     }
     if let returned { return (returned, .hiccup) }
-    guard ineligibility == .leaving else { return nil }
     let ranked: [(node: Int, rank: Rank)] = keepers.compactMap { node in
       peers[node].record.map { (node, Rank($0, address: context.addresses[node])) }
     }
-    return ranked.max { $0.rank < $1.rank }.map { ($0.node, .shutdown) }
+    guard ineligibility != .leaving else { return ranked.max { $0.rank < $1.rank }.map { ($0.node, .shutdown) } }
+    // An old master that waits for the group may have failures of its own.
+    let sound: [(node: Int, rank: Rank)] = ranked.filter {
+      context.peers[$0.node].tellsSharedFailures && !delivery.rideThrough.standsIn(for: context.ids[$0.node])
+    }
+    guard case .probeFailing = ineligibility, let best = sound.max(by: { $0.rank < $1.rank }) else { return nil }
+    guard probes.ownHealth.isEligible else { return (best.node, .probe) }
+    return isHealthier(best.node, context) && best.rank > ownRank(context) ? (best.node, .degraded) : nil
   }
 
   // MARK: An unhealthy standby
@@ -125,7 +134,7 @@ extension Group {
 extension GroupSettings {
   /// Whether the group may move to an unhealthy node. A role, a provider or a hook might promote stale data there.
   var movesWhileUnhealthy: Bool {
-    whenAllFail == .keep && !probes.isEmpty && vrrp == nil && !delivery.isAnycast && delivery.provider == nil
+    comparesVerdicts && delivery.provider == nil
       && hooks[.master] == nil && hooks[.beforePromote] == nil && !probes.contains(where: \.kind.asksRole)
   }
 }

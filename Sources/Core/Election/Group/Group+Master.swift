@@ -122,6 +122,13 @@ extension Group {
   /// Docs/Design/Election.md#rank-and-eligibility and Docs/Design/Election.md#moves-for-a-probe
   private mutating func decideLeaving(for ineligibility: Ineligibility, _ pass: inout Pass) -> RuleResult {
     if let successor = urgentSuccessor(pass.context) {
+      if ineligibility.isOfProbe, waitForFollowingFailure(.failure, before: successor, &pass) == .pending {
+        // The operator and an old master that is back from a hiccup do not wait.
+        let moves: [RequestedMove] = peers.indices.compactMap {
+          move(requestedBy: $0, followsRanks: false, pass.context)
+        }
+        return moves.first.map { offer(to: $0.successor, cause: $0.cause, &pass) } ?? .settled
+      }
       // The successor's service is down too, so this node probes again before a move: its own service may recover as
       // soon.
       if ineligibility.isOfProbe, peers.isRestarting(successor) { probes.recheck.hasWaited = true }
@@ -133,7 +140,10 @@ extension Group {
       return offer(to: successor, cause: ineligibility.cause, &pass)
     }
     if let (keeper, cause) = unhealthySuccessor(for: ineligibility, pass.context) {
-      return offer(to: keeper, cause: cause, &pass)
+      let isForProbe: Bool = cause == .probe || cause == .degraded
+      if !isForProbe || recheck(cause == .probe ? .failure : .weight, before: keeper, &pass) == .over {
+        return offer(to: keeper, cause: cause, &pass)
+      }
     }
     let drainEnds: Instant? = delivery.endOfDrainTakenBack(drainRulesIfConfigured(pass.context))
     if pass.wait(for: .drain, until: drainEnds) == .pending { return .settled }
@@ -169,7 +179,9 @@ extension Group {
     guard settings.whenAllFail == .keep, ineligibility.isOfProbe else { return false }
     // A node that drains is healthy, and takes the group back even in maintenance.
     guard peers.drainers(context).isEmpty else { return false }
-    let isKept: Bool = state.mastership?.keptThough != nil || keeping.isEntitled || resumption.wasKeeping
+    let isKept: Bool =
+      state.mastership?.keptThough != nil || keeping.isEntitled || resumption.wasKeeping
+      || !probes.postponed(context).isEmpty
     let others = peers.liveMembers(of: settings, context)
     return (isKept || !others.isEmpty)
       && others.allSatisfy { node in
@@ -189,7 +201,23 @@ extension Group {
   /// Makes this node and the successor run their probes again. Returns `.over` once the results confirm that the
   /// successor is healthier.
   private mutating func recheck(_ occasion: Recheck.Occasion, before successor: Int, _ pass: inout Pass) -> Wait {
-    probes.recheck.prepareMove(of: id, for: occasion, to: successor, health, peers, &pass)
+    guard waitForFollowingFailure(occasion, before: successor, &pass) == .over else { return .pending }
+    return probes.recheck.prepareMove(of: id, for: occasion, to: successor, probes.ownHealth, peers, &pass)
+  }
+
+  /// Returns `.pending` while only failures that follow the VIP speak for a move.
+  /// Docs/Design/Election.md#a-failure-that-follows-the-vip
+  private mutating func waitForFollowingFailure(_ occasion: Recheck.Occasion, before successor: Int, _ pass: inout Pass)
+    -> Wait
+  {
+    let postponed: [String: Instant] = probes.postponed(pass.context)
+    guard !postponed.isEmpty else { return .over }
+    let rest: GroupHealth = probes.ownHealth.leavingOut(postponed.keys)
+    let base: Int = settings.priorities[pass.here] ?? 0
+    let isWorse: Bool = base - rest.effectivePriority(base: base) > peers[successor].record?.lostPoints ?? 0
+    guard rest.isEligible, occasion == .failure || !isWorse else { return .over }
+    probes.recheck.hasWaited = true
+    return pass.wait(for: .recheck, until: postponed.values.min())
   }
 
   // MARK: Planned moves
@@ -244,7 +272,8 @@ extension Group {
       return RequestedMove(successor: node, cause: .hiccup)
     }
     let own: Rank = ownRank(context)
-    guard followsRanks, handovers.lasting == nil, let rank = peers.eligibleRank(of: node, context),
+    guard followsRanks, handovers.lasting == nil, !probes.following.isActive,
+      let rank = peers.eligibleRank(of: node, context),
       rank.outranks(master: own)
     else { return nil }
     let cause: HandoverCause = causeOfFailback(to: node, rank, context)
@@ -265,7 +294,7 @@ extension Group {
 
   /// Whether failing probes have cost the node less priority than they have cost this one. If not, a move to that node
   /// would be a plain failback.
-  private func isHealthier(_ node: Int, _ context: Context) -> Bool {
+  func isHealthier(_ node: Int, _ context: Context) -> Bool {
     peers[node].record.map { $0.lostPoints < lostPoints(context) } ?? false
   }
 

@@ -68,6 +68,7 @@ extension Group {
     if isMaster { keeping.lastTerm = 0 }
     resumption.stored = nil
     if let lasting = handovers.lasting { pass.emit(.keepHandover(group: id, lasting)) }
+    if !probes.shared.names.isEmpty { pass.emit(.keepSharedFailures(group: id, probes.shared.names)) }
     addresses.departing = [:]
     state.updateHolding { $0.repairs.underWay = [:] }
     terms.hear(term, ofMaster: true)

@@ -124,6 +124,10 @@ extension Group {
       handoverOnly: handovers.policy.status(settings, peers, context),
       primaries: primary.isActive ? primary.conflict : nil,
       health: health,
+      excuses: probes.excuses(isMaster: isMaster, context).merging(
+        primary.fullProbes.map { ($0, Excuse(.fullDatabase)) }
+      ) { $1 },
+      patterns: probes.following.patterns,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
       records: records(context)
     )

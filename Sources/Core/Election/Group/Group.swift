@@ -53,6 +53,7 @@ package struct Group: Hashable, Codable, Sendable {
   /// Restores what the previous agent has stored.
   mutating func remember(_ memory: GroupMemory) {
     keeping.lastTerm = memory.masterTerm
+    probes.shared = SharedFailures(stored: memory.sharedFailures)
     handovers.lasting = memory.handover
     (resumption.isChosen, resumption.stored) = (memory.handover != nil, memory.incumbency)
     if let role = memory.role { primary.remember(role) }

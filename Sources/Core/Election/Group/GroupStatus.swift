@@ -55,6 +55,10 @@ package struct GroupStatus: Sendable {
   /// Which nodes' databases are primary. Nil unless the group follows a primary database.
   package let primaries: PrimaryConflict?
   package let health: GroupHealth
+  /// Why the latest failures of some probes do not move the group, by the name of the probe.
+  package let excuses: [String: Excuse]
+  /// The failures that follow the VIP.
+  package let patterns: [FailurePattern]
   /// The state of the quorum votes. Nil if the group needs no quorum.
   package let votes: VoteStatus?
   /// Each node's report on the group, by node index. Nil for a node that is silent or does not report the group.

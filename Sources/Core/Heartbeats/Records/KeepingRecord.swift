@@ -5,7 +5,7 @@ package struct KeepingRecord: Hashable, Codable, Sendable {
   /// The last term in which the node was master; 0 if it never was.
   package var lastTerm: UInt64
   /// Whether the node has been unhealthy together with a master that it heard, or has been that master. Its failure is
-  /// then shared and no sign that it is cut off, so it may take over.
+  /// then no sign that it is cut off, so it may take over.
   package var isEntitled: Bool
 
   package init(lastTerm: UInt64 = 0, isEntitled: Bool = false) {

@@ -14,11 +14,12 @@ package struct Absence: Hashable, Codable, Sendable {
   /// Absences shorter than this are not recorded, because they would displace a longer one that matters.
   package static let shortest: Duration = .milliseconds(150)
 
-  /// Whether this absence of a node may have caused the given outcome of a probe of that node's service.
-  package func explains(_ outcome: ProbeOutcome, of probe: ProbeSpecification, at now: Instant) -> Bool {
-    switch outcome {
-    // One attempt can take two timeouts: one on its persistent connection, and another on a new connection.
-    case .timeout, .unreachable: length * 2 >= probe.timeout && now - until <= probe.timeout * 2
+  /// Whether this absence of a node overlapped an attempt to probe its service, and may have made it fail.
+  package func explains(_ result: ProbeResult, of probe: ProbeSpecification, at now: Instant) -> Bool {
+    // A decisive attempt has taken two timeouts: one on its persistent connection, and another on a new connection.
+    let attempt: Duration = probe.timeout * (result.isDecisive ? 2 : 1)
+    return switch result.outcome {
+    case .timeout, .unreachable: length * 2 >= probe.timeout && now - until <= attempt
     default: false
     }
   }

@@ -22,6 +22,8 @@ package struct PeerStatus: Hashable, Sendable {
   /// Whether the peer's release (0.4.0 or later) lets the last master resume, yields after a provisional takeover, and
   /// keeps a manual handover in force.
   package var knowsIncumbency: Bool { knowsSharedFailures }
+  /// Whether the peer's release offers to keep a group only if its failures are shared, and takes it from a worse master.
+  package let tellsSharedFailures: Bool
   /// When the peer was declared dead for its silence; nil if it is alive or died otherwise.
   package let silentSince: Instant?
   /// Whether this host received any frame during the peer's last silence; nil if that is unknown.
@@ -43,6 +45,7 @@ package struct PeerStatus: Hashable, Sendable {
     knowsDrains = session.report.map { $0.version >= Version(0, 2, 0) } ?? false
     knowsRideThrough = session.report.map { $0.version >= Version(0, 3, 0) } ?? false
     knowsSharedFailures = session.report.map { $0.version >= Version(0, 4, 0) } ?? false
+    tellsSharedFailures = session.report.map { $0.version >= Version(0, 5, 0) } ?? false
     hadTraffic = session.traffic.hasReceived
     guard case .dead(let lastHeard, let since, let death) = session.liveness else {
       (self.death, silentSince) = (nil, nil)
@@ -60,6 +63,7 @@ package struct PeerStatus: Hashable, Sendable {
   private init() {
     (isAlive, isTwoWay, oneWaySince, fingerprint, death) = (false, false, nil, nil, nil)
     (knowsDrains, knowsRideThrough, knowsSharedFailures) = (false, false, false)
+    tellsSharedFailures = false
     (silentSince, hadTraffic) = (nil, nil)
   }
 

@@ -111,6 +111,7 @@ struct SmallCluster {
       switch effect {
       case .keepTerm(let group, let term): memory.terms[group] = term
       case .keepMasterTerm(let group, let term): memory.masterTerms[group] = term
+      case .keepSharedFailures(let group, let names): memory.sharedFailures[group] = names
       case .keepIncumbency(let group, let incumbency): memory.incumbencies[group] = incumbency
       case .keepHandover(let group, let handover): memory.handovers[group] = handover
       case .keepSharedFailures(let group, let probes): memory.sharedFailures[group] = probes

@@ -86,7 +86,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   /// Whether a live node holds the group or could, and can run the programs that a takeover needs.
   ///
-  /// - Parameter andProbes: Whether the node must also be able to run its `exec` probes.
+  /// - Parameter andProbes: Whether the node must also be able to run its probes.
   func hasNodeWithPrograms(andProbes: Bool = false, _ context: Context) -> Bool {
     indices.contains { node in
       guard let record = report(of: node, context), record.isEligible || record.state == .master else { return false }

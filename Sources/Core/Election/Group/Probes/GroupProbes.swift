@@ -13,6 +13,9 @@ struct GroupProbes: Hashable, Codable, Sendable {
   var recheck = Recheck()
   var reprieves = Reprieves()
   var stale = StaleProbes()
+  var shared = SharedFailures()
+  var following = FollowingFailures()
+  private var full = FullServices()
 
   /// - Parameter peers: The names of the other nodes that take part in the group.
   init(_ settings: GroupSettings, peers: [String]) {
@@ -23,6 +26,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   mutating func reconfigure(_ settings: GroupSettings, peers: [String]) {
     health.reconfigure(settings.probes, rule: settings.rule, peers: peers)
     stale.reconfigure(settings)
+    full.keep(settings.probes)
     list = settings.asksPeers ? settings.probeList : nil
   }
 
@@ -37,6 +41,9 @@ struct GroupProbes: Hashable, Codable, Sendable {
     let probe: GroupHealth.Probe? = health.fault.flatMap { health.index(of: $0.name) }.map { health.probes[$0] }
     return probe?.judgement.state == .failing ? probe : nil
   }
+
+  /// The health without the failures that all nodes share.
+  var ownHealth: GroupHealth { shared.names.isEmpty ? health : health.leavingOut(shared.names) }
 
   /// Whether the named probe has failed, but the failure does not count yet because its `debounce` time is running.
   func isDebouncing(_ name: String) -> Bool {
@@ -58,6 +65,63 @@ struct GroupProbes: Hashable, Codable, Sendable {
     recheck.answerMaster(of: group, isBackup: isBackup, health, peers, &pass)
   }
 
+  /// Compares the members' verdicts, to find the failures that they share and those that follow the VIP.
+  mutating func compare(in group: WireID, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
+    let former: [String] = shared.names
+    if settings.comparesVerdicts, settings.priorities[pass.here] != nil {
+      let table = VerdictTable(health, settings, peers, pass.context)
+      shared.review(settings.probes, table, at: pass.now)
+      for pattern in following.review(health, shared: shared.names, table, &pass) {
+        let wait: Duration = FollowingFailures.wait(after: pattern.masters, servesClients: full.contains(pattern.probe))
+        // Only the master knows whether its clients are served.
+        guard peers.masters(pass.context).isEmpty else { continue }
+        pass.journal(.failureFollows(group: settings.name, probe: pattern.probe, masters: pattern.masters, wait: wait))
+      }
+    } else {
+      shared = SharedFailures()
+      following = FollowingFailures()
+    }
+    guard shared.names != former else { return }
+    pass.emit(.keepSharedFailures(group: group, shared.names))
+    pass.tellPeers()
+  }
+
+  /// The failing probes for which this master's move waits, because their failure follows the VIP, and until when.
+  func postponed(_ context: Context) -> [String: Instant] {
+    guard following.isActive, !context.isLeaving, !context.isInMaintenance else { return [:] }
+    return ownHealth.probes.reduce(into: [:]) { ends, probe in
+      let name: String = probe.specification.name
+      guard probe.judgement.state == .failing, !probe.judgement.hasCrashed(context.hooks),
+        let end = following.waitEnds(for: name, servesClients: full.contains(name)), context.now < end
+      else { return }
+      ends[name] = end
+    }
+  }
+
+  /// Why the latest failures of some probes do not move the group.
+  func excuses(isMaster: Bool, _ context: Context) -> [String: Excuse] {
+    let postponed: [String: Instant] = isMaster ? postponed(context) : [:]
+    return health.probes.reduce(into: [:]) { excuses, probe in
+      let name: String = probe.specification.name
+      excuses[name] = postponed[name].map { Excuse(.followsVIP, until: $0) } ?? excuse(of: probe, context)
+    }
+  }
+
+  private func excuse(of probe: GroupHealth.Probe, _ context: Context) -> Excuse? {
+    let specification: ProbeSpecification = probe.specification
+    if let excuse = stale.excuse(of: specification.name, at: context.now) { return excuse }
+    if probe.state == .failing {
+      if shared.names.contains(specification.name) { return Excuse(.shared) }
+      return specification.consequence == .ignore ? nil : recheck.deadline.map { Excuse(.recheck, until: $0) }
+    }
+    if let excuse = reprieves.excuse(of: probe, context.hooks) { return excuse }
+    if let time = probe.judgement.stalledAt {
+      let next: Duration = time + specification.interval.scaled(by: 1 + ProbeSchedule.jitter) + specification.timeout
+      return Excuse(.stall, until: Instant(nanoseconds: next.nanoseconds))
+    }
+    return specification.whenFull == .keep && full.contains(specification.name) ? Excuse(.full) : nil
+  }
+
   /// Returns this node's verdicts on another node's service. Nil unless nodes probe each other and there is a verdict.
   func findings(of node: Int, _ context: Context) -> Findings? {
     guard let list else { return nil }
@@ -77,7 +141,14 @@ struct GroupProbes: Hashable, Codable, Sendable {
     _ outbox: inout Outbox
   ) -> RuleResult {
     guard let index = health.index(of: name) else { return .settled }
-    if absences.contains(where: { $0.explains(result.outcome, of: health.probes[index].specification, at: now) }) {
+    if node == nil, result.isFull || !full.isEmpty {
+      full.note(result, of: health.probes[index].specification, in: group, at: now, &outbox)
+    }
+    let isExcusedAsFull: Bool = result.isExcusedAsFull(by: health.probes[index].specification)
+    if !isExcusedAsFull,
+      absences.contains(where: { $0.explains(result, of: health.probes[index].specification, at: now) }),
+      health.excuseStall(result.outcome, at: index, of: node, now: .nanoseconds(now.nanoseconds))
+    {
       return .settled
     }
     let isConfirmed = health.isConfirmed(by: result, at: index, of: node)
@@ -85,7 +156,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
     let wasReprieved: Bool = reprieves.isActive
     let wasStale: Bool = !stale.isEmpty
     let isNewFailure: Bool =
-      node == nil && !result.outcome.isSuccess && result.outcome.isEvidence
+      node == nil && !result.outcome.isSuccess && result.outcome.isEvidence && !isExcusedAsFull
       && health.probes[index].judgement.state == .passing
     let isExcused: Bool =
       isNewFailure && reprieves.note(result.outcome, of: health.probes[index], at: now, hooks) == .pending
@@ -136,5 +207,18 @@ struct GroupProbes: Hashable, Codable, Sendable {
         )
       }
     }
+  }
+}
+
+extension GroupSettings {
+  /// Whether other nodes' verdicts can keep a failing probe from moving the group.
+  var comparesVerdicts: Bool { whenAllFail == .keep && !probes.isEmpty && vrrp == nil && !delivery.isAnycast }
+}
+
+extension RiseFall {
+  /// Whether the service has stopped listening, although it had come up after the node's last hook.
+  fileprivate func hasCrashed(_ hooks: HookWindow) -> Bool {
+    guard lastOutcome?.isRefusal == true, !hooks.isRunning, let passedAt else { return false }
+    return hooks.lastSuccess.map { $0.nanoseconds < passedAt.nanoseconds } ?? true
   }
 }

@@ -57,6 +57,9 @@ struct Recheck: Hashable, Codable, Sendable {
   /// The number of the recheck round in which this master asks its backups to probe; nil if it is not asking.
   var question: UInt32? { inquiry == nil ? nil : round }
 
+  /// When the group moves even if the recheck has not finished; nil if this master is not asking.
+  var deadline: Instant? { inquiry?.deadline }
+
   /// Returns the number of that master's recheck round if this node's probes have passed in it, and nil otherwise.
   func answer(to master: WireID) -> UInt32? {
     reply.flatMap { $0.master == master && $0.isConfirmed ? $0.round : nil }
@@ -196,7 +199,8 @@ extension GroupHealth {
       return probes(for: .weight)
     }
     let verdicts: [ProbeVerdict] = Self.unpackVerdicts(master.verdicts, count: probes.count)
-    return probes(for: .failure).filter { probe in
+    // A master that keeps the group for a shared failure may also move it for a weight.
+    return (probes(for: .failure) + (master.keeping == nil ? [] : probes(for: .weight))).filter { probe in
       // With another configuration, the verdicts may belong to other probes.
       master.probeList != nil || index(of: probe.specification.name).map { verdicts[$0] != .passed } == true
     }

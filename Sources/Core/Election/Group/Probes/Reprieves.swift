@@ -68,6 +68,13 @@ struct Reprieves: Hashable, Codable, Sendable {
     return context.now < end ? .pending : .over
   }
 
+  /// The grace period or the `debounce` of a probe's failure, whichever ends later.
+  func excuse(of probe: GroupHealth.Probe, _ hooks: HookWindow) -> Excuse? {
+    let debounce: Instant? = probe.judgement.debounceEnds.map { Instant(nanoseconds: $0.nanoseconds) }
+    let grace: Instant? = probes[probe.specification.name]?.grace?.end(fall: probe.specification.fall, hooks)
+    return [debounce, grace].compactMap(\.self).max().map { Excuse($0 == grace ? .hook : .debounce, until: $0) }
+  }
+
   /// Reruns the probes whose grace period or `debounce` has ended, and sets a timer for the others. Runs after each
   /// evaluation of the group.
   mutating func review(of group: WireID, _ health: GroupHealth, _ pass: inout Pass) {
@@ -77,10 +84,8 @@ struct Reprieves: Hashable, Codable, Sendable {
         probes[name] = nil
         continue
       }
-      let debounce: Instant? = health.probes[index].judgement.debounceEnds.map { Instant(nanoseconds: $0.nanoseconds) }
-      let grace: Instant? = probes[name]?.grace?.end(fall: health.probes[index].specification.fall, pass.context.hooks)
-      guard let end = [debounce, grace].compactMap(\.self).max(), pass.wait(for: .reprieve, until: end) == .over,
-        probes[name]?.confirmed != end
+      guard let end = excuse(of: health.probes[index], pass.context.hooks)?.until,
+        pass.wait(for: .reprieve, until: end) == .over, probes[name]?.confirmed != end
       else { continue }
       probes[name]?.confirmed = end
       pass.emit(.probeAfresh(group: group, [name]))

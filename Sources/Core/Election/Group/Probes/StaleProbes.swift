@@ -1,4 +1,4 @@
-// An `exec` probe whose program is not run keeps its last verdict, so that a `chmod` on all hosts leaves the master
+// A probe that cannot be run keeps its last verdict, so that a `chmod` or a shortage on all hosts leaves the master
 // serving. But nobody watches the service then, so the group goes to a node whose probe runs, if there is one.
 
 import Base
@@ -6,7 +6,7 @@ import Health
 import Heartbeats
 import Settings
 
-/// The `exec` probes of a group whose verdict on this node is out of date.
+/// The probes of a group whose verdict on this node is out of date.
 struct StaleProbes: Hashable, Codable, Sendable {
   /// The times of the first and the latest skipped attempt, by the name of the probe.
   private var gaps: [String: ClosedRange<Instant>] = [:]
@@ -38,8 +38,11 @@ struct StaleProbes: Hashable, Codable, Sendable {
     gaps = gaps.filter { name, _ in settings.probes.contains { $0.name == name && Self.counts($0) } }
   }
 
-  private static func counts(_ probe: ProbeSpecification) -> Bool {
-    if case .exec = probe.kind { probe.consequence != .ignore } else { false }
+  private static func counts(_ probe: ProbeSpecification) -> Bool { probe.consequence != .ignore }
+
+  /// Once its time is over, the excuse lasts only for want of a better node.
+  func excuse(of name: String, at now: Instant) -> Excuse? {
+    gaps[name].map { Excuse(.notRun, until: now < $0.lowerBound + Self.patience ? $0.lowerBound + Self.patience : nil) }
   }
 
   /// Whether the probes that are stale on this node run and pass on the node that sent `record`. Releases before 0.4.0

@@ -1,0 +1,97 @@
+// If each master fails soon after it gets the group, and recovers once it has lost it, the load or a hook is the cause,
+// and a move only breaks connections. Docs/Design/Election.md#a-failure-that-follows-the-vip
+
+import Base
+import Health
+
+/// Finds the probes that fail on one master after another. Each node watches for itself.
+struct FollowingFailures: Hashable, Codable, Sendable {
+  /// The time for which one node has the group.
+  private struct Tenure: Hashable, Codable {
+    let node: WireID
+    /// Nil if it began before this agent did.
+    let since: Instant?
+    /// The probes that failed soon after it began.
+    var failed: Set<String> = []
+  }
+
+  private struct Row: Hashable, Codable {
+    var masters: Int
+    /// Whether the probe fails on the master, and since when that has been so or not.
+    var isFailing: Bool
+    var since: Instant
+
+    var clearsAt: Instant? { isFailing ? nil : since + FollowingFailures.memory }
+  }
+
+  private var current: Tenure?
+  private var previous: Tenure?
+  private var rows: [String: Row] = [:]
+
+  private static let soon: Duration = .seconds(30)
+  private static let memory: Duration = .seconds(300)
+
+  var isActive: Bool { !rows.isEmpty }
+
+  var patterns: [FailurePattern] {
+    rows.sorted { $0.key < $1.key }.map { FailurePattern(probe: $0, masters: $1.masters, clearsAt: $1.clearsAt) }
+  }
+
+  /// - Parameter isNew: Whether a node that was not known to be master has only just got the group.
+  mutating func noteMaster(_ node: WireID, isNew: Bool, at now: Instant) {
+    guard current?.node != node else { return }
+    previous = exchange(&current, with: Tenure(node: node, since: isNew ? now : nil))
+    for name in rows.keys where rows[name]?.isFailing == true { note(isFailing: false, name, at: now) }
+  }
+
+  /// Follows the verdicts of the last two masters, and returns the patterns that have begun or grown.
+  mutating func review(_ health: GroupHealth, shared: [String], _ table: VerdictTable, _ pass: inout Pass)
+    -> [FailurePattern]
+  {
+    guard let master = current?.node else { return [] }
+    let isSoon: Bool = current?.since.map { pass.now - $0 <= Self.soon } ?? false
+    var grown: Set<String> = []
+    for (index, probe) in health.probes.enumerated() where probe.specification.canFollowVIP {
+      let name: String = probe.specification.name
+      // A probe that only its hold-down keeps failing has passed.
+      let hasRisen: Bool = master == pass.context.ids[pass.here] && probe.judgement.streak >= probe.judgement.rise
+      let isFailing: Bool = table.state(of: index, on: master) == .failing && !shared.contains(name)
+      if isFailing, isSoon { current?.failed.insert(name) }
+      if current?.failed.contains(name) == true, let former = previous?.node,
+        table.state(of: index, on: former) == .passing, previous?.failed.remove(name) != nil
+      {
+        rows[name] = Row(masters: (rows[name]?.masters ?? 1) + 1, isFailing: isFailing, since: pass.now)
+        grown.insert(name)
+      }
+      note(isFailing: isFailing && !hasRisen, name, at: pass.now)
+    }
+    for (name, row) in rows {
+      let isConfigured: Bool = health.index(of: name).map { health.probes[$0].specification.canFollowVIP } ?? false
+      if !isConfigured || !row.isFailing && pass.wait(for: .damping, until: row.clearsAt) == .over { rows[name] = nil }
+    }
+    return grown.isEmpty ? [] : patterns.filter { grown.contains($0.probe) }
+  }
+
+  private mutating func note(isFailing: Bool, _ name: String, at now: Instant) {
+    guard let row = rows[name], row.isFailing != isFailing else { return }
+    rows[name] = Row(masters: row.masters, isFailing: isFailing, since: now)
+  }
+
+  /// Until when a move for a failing probe waits; nil if its failure does not follow the VIP.
+  func waitEnds(for name: String, servesClients: Bool) -> Instant? {
+    rows[name].map { $0.clearsAt ?? $0.since + Self.wait(after: $0.masters, servesClients: servesClients) }
+  }
+
+  /// A service that may really hang is waited for less than one that is seen to serve its clients.
+  static func wait(after masters: Int, servesClients: Bool) -> Duration {
+    Duration.seconds(10).doubled(masters - 2, atMost: .seconds(servesClients ? 300 : 30))
+  }
+}
+
+extension ProbeSpecification {
+  /// Neither load nor a hook explains a wrong role or the failure of a host check.
+  fileprivate var canFollowVIP: Bool {
+    if case .watch = kind { return false }
+    return !kind.asksRole && consequence != .ignore
+  }
+}

@@ -1,0 +1,32 @@
+// Heartbeats of every release carry their sender's verdicts, so each node can compare them without asking.
+
+import Base
+import Health
+import Heartbeats
+import Settings
+
+/// The present verdicts of a group's members on their own services.
+struct VerdictTable {
+  /// Four bits for each probe, from this node and from each peer with two-way contact.
+  private var words: [WireID: UInt64]
+
+  init(_ health: GroupHealth, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) {
+    words = [context.ids[context.here]: health.packedVerdicts]
+    for node in peers.members(of: settings, context) where context.peers[node].isTwoWay {
+      // With another list of probes, the verdicts cannot be told apart.
+      let isReadable: Bool = peers[node].record?.probeList.map { $0 == settings.probeList } ?? true
+      words[context.ids[node]] = isReadable ? peers[node].record?.verdicts ?? 0 : 0
+    }
+  }
+
+  var nodes: some Collection<WireID> { words.keys }
+
+  /// The verdict of the probe at `index`; unknown for a node that is not heard.
+  func state(of index: Int, on node: WireID) -> RiseFall.State {
+    switch GroupHealth.unpackVerdicts(words[node] ?? 0, count: index + 1).last {
+    case .passed?: .passing
+    case .unknown?, nil: .unknown
+    default: .failing
+    }
+  }
+}
