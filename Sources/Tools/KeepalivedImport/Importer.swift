@@ -33,6 +33,8 @@ package struct ImportOptions: Sendable {
   package var shim: String
   /// Whether the groups go on speaking VRRP, so that the hosts can be exchanged one by one.
   package var keepsVRRP = false
+  /// Whether a check with a weight moves the group without the delay that keepalived's backups add.
+  package var isFast: Bool = false
   package var limits = ImportLimits()
   /// The text of a script, to see whether it mentions keepalived; nil where there is none.
   package var readScript: @Sendable (_ path: String) -> String? = { _ in nil }

@@ -23,7 +23,8 @@ struct ImportedPair {
     outside: [String] = [""],
     address: String = "192.0.2.10/24",
     scripts: [String: String] = [:],
-    keepsVRRP: Bool = false
+    keepsVRRP: Bool = false,
+    isFast: Bool = false
   ) throws {
     let files: [SourceFile] = (0..<2).map { host in
       let text: String = """
@@ -41,6 +42,7 @@ struct ImportedPair {
     let nodes: [GivenNode] = [1, 2].map { GivenNode(name: "lb\($0)", address: IPAddress(v4: 0xc000_0200 + $0)) }
     var options = ImportOptions(nodes: nodes)
     options.keepsVRRP = keepsVRRP
+    options.isFast = isFast
     options.readScript = { scripts[$0] }
     let result = Import(files, options: options) { _, _ in [] }
     try #require(!result.hasMistakes, "\(ImportReport(result.findings).mistakes)")

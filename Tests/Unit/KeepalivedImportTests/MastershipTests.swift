@@ -12,10 +12,34 @@ private func `with equal priorities the master stays`(states: [String], prioriti
   #expect(try ImportedPair("priority 100", own: states).has("priority: { \(priorities) }", "preempt: false"))
 }
 
-@Test func `equal priorities with a weight still fail over, and the failback is named`() throws {
+@Test func `equal priorities with a weight fail over, but not back`() throws {
   let pair = try ImportedPair("priority 100§track_script { up }", own: ["state MASTER", ""], outside: [weighted])
-  #expect(pair.has("priority: { lb1: 101, lb2: 100 }", "weight: -60") && !pair.has("preempt: false"))
+  #expect(pair.has("priority: { lb1: 101, lb2: 100 }", "weight: -60", "preempt: false"))
+  #expect(!pair.says("equal priorities"))
+}
+
+@Test func `equal priorities keep preemption for the number in a file, and the failback is named`() throws {
+  let file = "track_file load { file /run/load }"
+  let pair = try ImportedPair("priority 100§track_file { load }", own: ["", ""], outside: [file])
+  #expect(!pair.has("preempt: false"))
   #expect(pair.says("equal priorities"))
+}
+
+@Test(arguments: [
+  ("", "script /bin/up", "fall: 3"), ("advert_int 3", "script /bin/up", "fall: 7"),
+  ("", "script /bin/up§interval 2§fall 2", "fall: 3"), ("", "script /bin/up§interval 5", "fall: 1"),
+  ("", "script \"pidof nginx\"§interval 2§fall 2", "debounce: 4s"),
+  ("", "script \"/usr/bin/test -f /run/up\"", "debounce: 2s"),
+  ("track_interface { eth1 weight -60 }", "script /bin/up", "debounce: 2s"),
+])
+private func `a weight outlasts two advertisements`(instance: String, check: String, expected: String) throws {
+  let pair = try ImportedPair("\(instance)§track_script { up }", outside: ["vrrp_script up {§\(check)§weight -60§}"])
+  #expect(pair.has(expected))
+}
+
+@Test func `a weight gets no delay in a fast import, or where VRRP adds it`() throws {
+  #expect(try ImportedPair("track_script { up }", outside: [weighted], isFast: true).has("fall: 1"))
+  #expect(try ImportedPair("track_script { up }", outside: [weighted], keepsVRRP: true).has("fall: 1"))
 }
 
 @Test func `a weight that only levels the priorities is named`() throws {

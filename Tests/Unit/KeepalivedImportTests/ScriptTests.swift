@@ -76,7 +76,7 @@ func `a probe that bypasses fall waits as long as keepalived did`(script: String
   #expect(probe.debounce == .seconds(seconds))
 }
 
-@Test(arguments: [("interval 1", 500), ("interval 5", 1000), ("interval 1§weight -60", 1000)])
+@Test(arguments: [("interval 1", 500), ("interval 5", 1000), ("interval 1§weight -60", 2000)])
 private func `a crash is waited out no longer than keepalived took on average`(rhythm: String, wait: Int) throws {
   let probe = try ImportedPair(script: "pidof nginx", rhythm).configuration.settings.groups[0].probes[0]
   #expect(probe.debounce == .milliseconds(wait))

@@ -28,15 +28,20 @@ struct ProbeText {
   private var stoppedKeepalived: Bool = false
   /// Whether all hosts asked the same node or VIP, so that the result said nothing about any one of them.
   private var askedOneHost: Bool = false
+  /// The time between keepalived's verdict and its move, in which a recovery kept the VIPs in place.
+  private var delay: Duration = .zero
 
   init(tracker: Tracker, check: Check?, user: String, target: CheckTarget) {
     (self.tracker, self.check, self.user, self.target) = (tracker, check, user, target)
   }
 
   /// - Parameter ignored: The circumstance in which keepalived does not let the weight count; nil when it counts.
-  mutating func build(weight: Int, ignored: String?) {
+  mutating func build(weight: Int, ignored: String?, weightDelay: Duration) {
+    if weight != 0, ignored == nil { delay = weightDelay }
     switch tracker.kind {
-    case .interface: settings = [Setting("interface", .text(tracker.name)), Setting("rise", .number(1))]
+    case .interface:
+      settings = [Setting("interface", .text(tracker.name)), Setting("rise", .number(1))]
+      addDebounce(delay)
     case .process: addProcess()
     case .file: return addFile(weight: weight)
     case .script: addScript(weight: weight)
@@ -85,7 +90,7 @@ struct ProbeText {
     if let minimum = check?.minimum, minimum > 1 {
       settings = [Setting("process", .mapping([Setting("name", .text(name)), Setting("minimum", .number(minimum))]))]
     }
-    if let debounce = check?.debounce, debounce > .zero { addDebounce(debounce) }
+    addDebounce((check?.debounce ?? .zero) + delay)
     settings.append(Setting("rise", .number(1)))
   }
 
@@ -113,6 +118,7 @@ struct ProbeText {
   }
 
   private mutating func addDebounce(_ time: Duration) {
+    guard time > .zero else { return }
     if time > .seconds(60) { note(.warning, "fails sooner now: `debounce` is cut to Baton's limit of a minute") }
     settings.append(Setting("debounce", .text(DurationText.format(min(time, .seconds(60))))))
   }
@@ -129,6 +135,7 @@ struct ProbeText {
     if line.lacksShell { note(.warning, Program.lackOfShell, Program.adviceOnShell) }
     stoppedKeepalived = line.stoppedKeepalived
     if stoppedKeepalived {
+      delay = .zero
       note(
         .warning,
         "failed over by stopping keepalived; it fails instead now, and the host returns when it passes again"
@@ -148,8 +155,9 @@ struct ProbeText {
     // These probes notice a failure at once. keepalived needed `fall` looks, and rarely saw a restart at all. Its first
     // look came after half an interval on average, and a weight then took seconds more to move the VIP.
     let least: Duration = weight == 0 || stoppedKeepalived ? min(interval / 2, .seconds(1)) : .seconds(1)
-    if ["process", "http"].contains(native.key) { addDebounce(max(least, interval * (fall - 1))) }
-    if native.key == "file", fall > 1 { addDebounce(interval * (fall - 1)) }
+    let tolerated: Duration = interval * (fall - 1) + delay
+    if ["process", "http"].contains(native.key) { addDebounce(max(least, tolerated)) }
+    if native.key == "file" { addDebounce(tolerated) }
     guard ["process", "file"].contains(native.key) else {
       return addRhythm(interval, timeout: min(native.timeout ?? timeout, timeout))
     }
@@ -195,7 +203,8 @@ struct ProbeText {
 
   private mutating func addRhythm(_ interval: Duration, timeout: Duration) {
     let timing = ProbeTiming(interval: interval, retryInterval: interval, timeout: timeout)
-    settings += timing.settings + [Setting("rise", .number(rise)), Setting("fall", .number(fall))]
+    let failures: Int = min(fall + Int(delay.nanoseconds / interval.nanoseconds), 100)
+    settings += timing.settings + [Setting("rise", .number(rise)), Setting("fall", .number(failures))]
     if let difference = timing.difference { note(.warning, difference, ProbeTiming.advice) }
   }
 

@@ -39,8 +39,14 @@ struct Advertising {
   ///   - interval: The master's interval.
   func masterDown(priority: Int, interval: Duration) -> Duration {
     let skew: Duration = (version == 2 ? .seconds(1) : interval) * (256 - priority) / 256
-    return interval * (words.missedAdvertisements ?? defaults.missedAdvertisements ?? 3) + skew
+    return interval * missedAdvertisements + skew
   }
+
+  /// How long a master's priority can be lowered without any risk of preemption. A backup discards advertisements of a
+  /// lower priority, so it takes over only if all that it waits for have one.
+  var weightDelay: Duration { interval * (missedAdvertisements - 1) }
+
+  private var missedAdvertisements: Int { words.missedAdvertisements ?? defaults.missedAdvertisements ?? 3 }
 
   /// Nil for that of the standard, and with unicast.
   var multicastGroup: IPAddress? {

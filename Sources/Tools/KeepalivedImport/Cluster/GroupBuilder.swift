@@ -35,6 +35,8 @@ struct GroupBuilder {
       addresses: result.addresses,
       mainInterface: result.interface
     )
+    // With VRRP, the backups still add that delay themselves.
+    if !options.isFast, !options.keepsVRRP { probes.weightDelay = weightDelay }
     probes.build(interfaces: &interfaces)
     findings += probes.findings
     result.probes = probes.result
@@ -45,8 +47,7 @@ struct GroupBuilder {
     findings += ranking.findings
     result.priorities = ranking.result
     result.raised = probes.raised.values.max() ?? 0
-    let isWeighted: Bool = probes.leastWeight != nil || probes.effects.contains(.number)
-    var preemption = Preemption(bundle: bundle, hosts: hosts, isWeighted: isWeighted)
+    var preemption = Preemption(bundle: bundle, hosts: hosts, probes: probes)
     preemption.decide(for: &result, tied: ranking.tied)
     findings += preemption.findings
     takeovers = bundle.routers.flatMap { Takeover.all(of: $0, in: result, hosts: hosts, raised: probes.raised) }
@@ -57,6 +58,14 @@ struct GroupBuilder {
     findings += hooks.findings
     result.hooks = hooks.result
     remark()
+  }
+
+  private var weightDelay: Duration {
+    let delays: [Duration] = bundle.members.flatMap { (host: Int) -> [Duration] in
+      let defaults: PacketWords = hosts[host].file?.packets ?? PacketWords()
+      return bundle.instances(on: host).map { Advertising(instance: $0, defaults: defaults).weightDelay }
+    }
+    return max(delays.max() ?? .zero, .zero)
   }
 
   mutating func note(_ kind: Finding.Kind, _ text: String, _ advice: String) {

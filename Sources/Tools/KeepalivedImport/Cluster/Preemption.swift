@@ -8,10 +8,15 @@ struct Preemption {
   let hosts: [ImportedHost]
   /// Whether checks change priorities, so that any host may become the better one.
   let isWeighted: Bool
+  /// Whether a file can raise a priority. That moves the group only by preemption, unlike a failing check's weight.
+  let readsNumbers: Bool
   private(set) var findings: [Finding] = []
 
-  init(bundle: Bundle, hosts: [ImportedHost], isWeighted: Bool) {
-    (self.bundle, self.hosts, self.isWeighted) = (bundle, hosts, isWeighted)
+  init(bundle: Bundle, hosts: [ImportedHost], probes: ProbeBuilder) {
+    self.bundle = bundle
+    self.hosts = hosts
+    readsNumbers = probes.effects.contains(.number)
+    isWeighted = readsNumbers || probes.leastWeight != nil
   }
 
   private struct Policy {
@@ -28,9 +33,9 @@ struct Preemption {
     // The host with the lowest priority never preempts, unless a check lowers the master's priority.
     let lowest: Int? = group.priorities.map(\.value).min()
     let relevant: [Policy] = all.filter { isWeighted || $0.priority != lowest || $0.priority == best.priority }
-    // A weight needs preemption to move anything, and a missed failover is worse than a failback.
+    // With VRRP a weight needs preemption to move anything, and a missed failover is worse than a failback.
     let chosen: Policy = isWeighted ? relevant.first(where: \.preempts) ?? best : best
-    if !isWeighted, isLevel(group.priorities, tied: tied) {
+    if !readsNumbers, isLevel(group.priorities, tied: tied) {
       group.preempts = false
       if chosen.preempts { group.reasonAgainstPreemption = "equal priorities, with which the master stays" }
       return
@@ -42,7 +47,7 @@ struct Preemption {
         "priority",
         "has equal priorities on \(tied.joined(separator: " and ")); in keepalived the one that is master stays, and in "
           + "Baton the one with `state MASTER`, else with the greater address, takes the group back",
-        "to have no failback, write `preempt: false`, and remove each `weight` that shall move the group"
+        "to have no failback, write `preempt: false`"
       )
     }
     compare(relevant, with: chosen)

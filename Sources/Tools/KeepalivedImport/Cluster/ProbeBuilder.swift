@@ -5,6 +5,8 @@ import Base
 struct ProbeBuilder {
   let bundle: Bundle
   let hosts: [ImportedHost]
+  /// How much longer the failure of a check with a weight must last.
+  var weightDelay: Duration = .zero
   private(set) var result: [ClusterFile.Probe] = []
   private(set) var findings: [Finding] = []
   /// What checks that pass add to the priority of each host.
@@ -81,7 +83,7 @@ struct ProbeBuilder {
     }
     let user: String = hosts[host].file?.programUser ?? "root"
     var probe = ProbeText(tracker: tracker, check: entry.check, user: user, target: target(of: tracker))
-    probe.build(weight: entry.weight, ignored: entry.ignored)
+    probe.build(weight: entry.weight, ignored: entry.ignored, weightDelay: weightDelay)
     findings += probe.findings
     raised[host, default: 0] += probe.raises
     let key = GroupTrackers.Key(kind: tracker.kind, name: tracker.name)

@@ -70,6 +70,7 @@ struct ImportFiles: ParsableCommand {
       if output != "-" { try FirstFiles(output).check() }
       var options = ImportOptions(nodes: try givenNodes(), name: name, shim: Self.shim)
       options.keepsVRRP = electionProtocol == .vrrp
+      options.isFast = fast
       options.readScript = { path in
         (try? FileContent(path: path, limit: 1 << 20)).map { String(decoding: $0.bytes, as: UTF8.self) }
       }

@@ -94,7 +94,7 @@ struct ImportSpeed {
       }
     }
     guard let longest = times.max(), longest > .zero else { return [] }
-    return ["The checks take up to \(longest.readable) to notice a crashed service, with or without `--fast`."]
+    return ["The checks take up to \(longest.readable) to notice a crashed service, whatever the timeout is."]
   }
 
   private var lastLine: String {

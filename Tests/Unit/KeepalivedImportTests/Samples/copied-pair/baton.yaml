@@ -23,6 +23,6 @@ groups:
       # was: killall -0 nginx
       chk_nginx:
         process: nginx
-        debounce: 1s
+        debounce: 2s
         rise: 1
         weight: -2

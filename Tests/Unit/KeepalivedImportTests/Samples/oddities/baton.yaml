@@ -24,5 +24,5 @@ groups:
         interval: 2s
         timeout: 2s
         rise: 1
-        fall: 1
+        fall: 2
         weight: -10

@@ -27,4 +27,5 @@ groups:
       eth6:
         interface: eth6
         rise: 1
+        debounce: 6s
         weight: -60
