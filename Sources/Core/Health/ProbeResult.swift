@@ -10,6 +10,8 @@ package struct ProbeResult: Codable, Hashable, Sendable {
   package let weight: Int
   /// The replication state that a database reported, whether or not it has the required role.
   package let evidence: RoleEvidence?
+  /// Identifies the listening process that answered a `role: primary` probe, even without a login. Nil if unknown.
+  package let listener: UInt64?
   /// Whether the service turned this attempt away, while it is seen to serve its clients on the VIPs.
   package var isFull: Bool = false
 
@@ -18,9 +20,11 @@ package struct ProbeResult: Codable, Hashable, Sendable {
     isDecisive: Bool = false,
     warning: String? = nil,
     weight: Int = 0,
-    evidence: RoleEvidence? = nil
+    evidence: RoleEvidence? = nil,
+    listener: UInt64? = nil
   ) {
     self.evidence = evidence
+    self.listener = listener
     self.outcome = outcome
     self.isDecisive = isDecisive
     self.warning = warning

@@ -22,7 +22,7 @@ extension ProbeSpecification.Kind {
 extension ProbeOutcome {
   /// Whether the outcome proves that the server lacks the required role. Patroni says so with status 503, and a server
   /// that is down has no role. A timeout proves nothing, because a busy primary can be slow.
-  var deniesRole: Bool {
+  package var deniesRole: Bool {
     switch self {
     case .wrongRole, .wrongStatus(503), .refused, .gone: true
     default: false

@@ -50,6 +50,13 @@ struct StateStoreTests {
     #expect(try remembered().sharedFailures.isEmpty)
   }
 
+  @Test func `the process that was primary is remembered`() throws {
+    var role = RoleMemory()
+    role.listeners = ["redis": UInt64.max - 1]
+    store.keepRole(role, of: Self.web)
+    #expect(try remembered().roles == [Self.web: role])
+  }
+
   @Test func `the configured addresses are written at once, and once`() {
     let address = StateFile.Address(address: "10.0.0.5", prefixLength: 24, interface: "eth0")
     #expect(written.all == [StateFile(terms: ["web": 5], addresses: [address])])

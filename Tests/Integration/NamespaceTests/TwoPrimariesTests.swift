@@ -33,6 +33,28 @@ struct TwoPrimariesTests {
     }
   }
 
+  @Test("A full primary gets the VIP back after a restart of its agent, and loses it to a promoted replica")
+  func fullPrimary() throws {
+    try Cluster.inLab { pair in
+      let vip = Lab.virtualAddress
+      _ = try serve(on: pair.alpha, pair)
+      _ = try serve(on: pair.beta, pair, ["--replicaof", "\(pair.alpha.addresses[0])", "6379"])
+      try pair.wait(for: "replication") { redis(in: pair.beta.namespace, "INFO").contains("master_link_status:up") }
+      try start(pair)
+      _ = try pair.startProgram(["redis-cli", "BLPOP", "nothing", "0"], on: pair.alpha)
+      try pair.wait(for: "a client") { redis(in: pair.alpha.namespace, "INFO").contains("blocked_clients:1") }
+      redis(in: pair.alpha.namespace, "CONFIG", "SET", "maxclients", "1")
+
+      try pair.end(pair.alpha, by: SIGTERM)
+      try pair.start(on: pair.alpha)
+      try pair.wait(for: "the excuse") { pair.events(of: pair.alpha).has("full") }
+      try pair.wait(for: "alpha to resume") { pair.has(vip, pair.alpha) }
+
+      redis(in: pair.beta.namespace, "REPLICAOF", "NO", "ONE")
+      try pair.wait(for: "the VIP to follow") { pair.has(vip, pair.beta) && !pair.has(vip, pair.alpha) }
+    }
+  }
+
   @Test("A former primary gets the VIP only by force, and clients are refused meanwhile")
   func formerPrimary() throws {
     try Cluster.inLab { pair in

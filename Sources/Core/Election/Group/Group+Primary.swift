@@ -8,6 +8,7 @@ import Heartbeats
 extension Group {
   /// Updates the role of this node's database and whether it is superseded. This must run before the election's rules.
   mutating func reviewRole(_ pass: inout Pass) {
+    if primary.hasFullDatabase { reviewFullDatabase(&pass) }
     primary.review(id, in: settings.name, isHolding: isHolding, health, peers, &pass)
     guard primary.isActive else { return }
     let here: WireID = pass.context.ids[pass.here]
@@ -61,6 +62,54 @@ extension Group {
       return offer(to: node, cause: isForced ? .operator : .superseded, &pass)
     }
     return .settled
+  }
+
+  // MARK: Results
+
+  /// Records a result of a `role: primary` probe of this node's database.
+  mutating func note(_ result: ProbeResult, ofRoleProbe name: String, despite absences: [Absence], _ pass: inout Pass) {
+    guard let index = health.index(of: name) else { return }
+    let isUndisputed: Bool = isUndisputedPrimary(pass.context)
+    let counted: ProbeResult = primary.noteFullness(result, of: health.probes[index], isUndisputed: isUndisputed)
+    count(counted, ofProbe: name, despite: counted.outcome.isSuccess ? [] : absences, &pass)
+    if primary.probes.first == name, !probes.isDebouncing(name) {
+      primary.note(result, in: settings.name, peers, &pass)
+    }
+  }
+
+  private mutating func reviewFullDatabase(_ pass: inout Pass) {
+    let isUndisputed: Bool = isUndisputedPrimary(pass.context)
+    for (name, result) in primary.reviewFullness(isUndisputed: isUndisputed, in: settings.name, health, &pass) {
+      count(result, ofProbe: name, despite: [], &pass)
+    }
+  }
+
+  /// Whether this node is the last master, and every other node of the group is heard and reports a replica.
+  private func isUndisputedPrimary(_ context: Context) -> Bool {
+    guard isMaster || wasLastMaster, primary.memory.tenure != nil, supersededBy == nil else { return false }
+    return peers.members(of: settings, context).allSatisfy { node in
+      guard let report = peers.report(of: node, context) else { return false }
+      // A node that cannot run its probe would not notice a promotion.
+      return report.role?.role == .replica && !report.failedHooks.hasStaleProbe
+    }
+  }
+
+  private mutating func count(
+    _ result: ProbeResult,
+    ofProbe name: String,
+    despite absences: [Absence],
+    _ pass: inout Pass
+  ) {
+    _ = probes.note(
+      result,
+      ofProbe: name,
+      on: nil,
+      despite: absences,
+      pass.context.hooks,
+      in: settings.name,
+      at: pass.now,
+      &pass.outbox
+    )
   }
 
   // MARK: The operator

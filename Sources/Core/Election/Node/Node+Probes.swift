@@ -14,6 +14,9 @@ extension Node {
   ) {
     guard let index = index(of: id) else { return }
     let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
+    if node == nil, groups[index].primary.probes.contains(name) {
+      return update([index], &turn) { $0.note(result, ofRoleProbe: name, despite: absences, &$1) }
+    }
     let group: String = settings.groups[index].name
     let change: RuleResult = groups[index].probes.note(
       result,
@@ -25,11 +28,7 @@ extension Node {
       at: turn.now,
       &turn.outbox
     )
-    if node == nil, groups[index].primary.probes.first == name, !groups[index].probes.isDebouncing(name) {
-      update([index], &turn) { $0.primary.note(result, in: group, $0.peers, &$1) }
-    } else if change == .changed {
-      update([index], &turn)
-    }
+    if change == .changed { update([index], &turn) }
   }
 
   mutating func note(_ progress: HookProgress, ofHookOf id: WireID, _ turn: inout Turn) {

@@ -106,12 +106,22 @@ package struct MySQLSession: Dialogue {
     case .malformed(let bytes): return .complete(fault: .malformed("not MySQL"), said: ReceivedText.shown(bytes))
     case .packet(let packet):
       guard let (code, text) = packet.error else { return take(packet) }
-      if case .loggingIn(let login) = state { return .failed(login.fault ?? .loginFailed(because: text)) }
+      if case .loggingIn(let login) = state { return .failed(login.fault ?? Self.outcome(ofLoginError: code, text)) }
       if Self.endsOfSession.contains(code) { return .incomplete }
       let error: String = "\(code) \(ReceivedText.shown(text, atMost: 160))"
       guard case .querying(let query, _) = state, !facts.requires(query) else { return .failed(.unexpected(error)) }
       optional[query]?.noteRefusal("cannot ask \(query.subject): \(error)")
       return goOn(after: query)
+    }
+  }
+
+  private static func outcome(ofLoginError code: Int, _ text: String) -> ProbeOutcome {
+    switch code {
+    // The server's `max_connections` and `max_user_connections`.
+    case 1040, 1203: .tooManyConnections(text)
+    // An account's own limit. Its hourly quotas have the same code.
+    case 1226 where text.split(separator: "'" as Character).contains("max_user_connections"): .tooManyConnections(text)
+    default: .loginFailed(because: text)
     }
   }
 

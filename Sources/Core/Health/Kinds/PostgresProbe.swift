@@ -80,7 +80,8 @@ package struct PostgresDialogue: Dialogue {
     case let code where code.hasPrefix("28"): .complete(fault: nil, said: said)
     // Cannot connect now: starting up, shutting down, in recovery.
     case "57P03": .complete(fault: .unexpected(message), said: said)
-    case "53300": .complete(fault: .unexpected("too many connections: \(message)"), said: said)
+    // The limit of the server, the database or the user is reached, or only reserved connections remain.
+    case "53300": .complete(fault: .tooManyConnections(text), said: said)
     default: .complete(fault: .unexpected(said), said: said)
     }
   }

@@ -99,6 +99,11 @@ package struct RedisDialogue: Dialogue {
         let fault = judge(reply, to: command)
         if command == .authenticate, fault != nil { canGoOn = false }
         faultSoFar = faultSoFar ?? fault
+        // A full server sends one error and closes the connection, without reading any command.
+        if fault?.isTooManyConnections == true {
+          canGoOn = false
+          awaited = []
+        }
         if command == .role, needsDetails {
           request = RedisCommand.encoded([Array("INFO".utf8)])
           awaited.append(.details)
@@ -146,6 +151,7 @@ package struct RedisDialogue: Dialogue {
   /// Translates a Redis error reply, identified by its first word, into a readable failure.
   private static func outcome(ofError text: String) -> ProbeOutcome {
     switch text.prefix(while: { $0 != " " }) {
+    case "ERR" where text.hasPrefix("ERR max number of clients"): .tooManyConnections(text)
     case "LOADING": .unexpected("the server is loading its data")
     case "NOAUTH": .unexpected("the server demands a password")
     case "WRONGPASS": .unexpected("the server does not accept the password")

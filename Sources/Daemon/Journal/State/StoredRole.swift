@@ -19,6 +19,7 @@ struct StoredRole: Codable, Equatable {
   private var served: Bool?
   private var byRestart: Bool?
   private var unproven: Bool?
+  private var listeners: [String: UInt64]?
 
   init(_ memory: RoleMemory) {
     (role, instance) = (memory.last?.role.rawValue, memory.last?.instance)
@@ -30,6 +31,7 @@ struct StoredRole: Codable, Equatable {
     (tenure, forced, supersededBy) = (memory.tenure, memory.isForced, memory.supersededBy)
     (known, supersedes) = (memory.known, memory.superseded)
     (served, byRestart, unproven) = (memory.hasServed, memory.isRoleByRestart, memory.isUnproven)
+    listeners = memory.listeners.isEmpty ? nil : memory.listeners
   }
 
   var memory: RoleMemory {
@@ -44,6 +46,7 @@ struct StoredRole: Codable, Equatable {
     (memory.known, memory.superseded) = (known ?? [:], supersedes ?? [:])
     (memory.hasServed, memory.isRoleByRestart) = (served ?? false, byRestart ?? false)
     memory.isUnproven = unproven ?? false
+    memory.listeners = listeners ?? [:]
     return memory
   }
 }

@@ -21,6 +21,7 @@ extension Conversation {
       let password: [UInt8]? = if let path = probe.passwordFile { try Self.password(in: path) } else { nil }
       return RedisDialogue(user: probe.user, password: password, role: probe.role)
     }
+    identifiesListener = probe.role == .master
   }
 
   /// A probe that does not log in needs a new connection for each attempt, because the server times out authentication.
@@ -34,6 +35,7 @@ extension Conversation {
       guard probe.logsIn else { return secured(PostgresDialogue(probe)) }
       return secured(PostgresSession(probe, try Self.credentials(probe.passwordFile, cryptography)))
     }
+    identifiesListener = probe.role == .primary
   }
 
   init(_ probe: MySQLProbe) {
@@ -41,6 +43,7 @@ extension Conversation {
       () throws(DialogueUnavailable) in
       MySQLSession(probe, try Self.credentials(probe.passwordFile, BoringCryptography()))
     }
+    identifiesListener = probe.role == .primary
   }
 
   /// Opens a new TCP connection for each DNS response that is too large for UDP.

@@ -21,6 +21,8 @@ package protocol ProbeConnection: AnyObject {
   var warning: String? { get }
   /// The replication role that a database reported in the latest response.
   var evidence: RoleEvidence? { get }
+  /// Identifies the listening process; see `ProbeResult.listener`.
+  var listener: UInt64? { get }
   /// Called after each step of an attempt, with a description such as "connected".
   var onStep: ((String) -> Void)? { get set }
 
@@ -36,6 +38,7 @@ extension ProbeConnection {
   package var takesFurtherQuestions: Bool { true }
   package var saidGoodbye: Bool? { nil }
   package var evidence: RoleEvidence? { nil }
+  package var listener: UInt64? { nil }
 }
 
 /// Receives a connection's results, on the connection's event loop.

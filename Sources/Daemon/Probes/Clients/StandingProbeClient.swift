@@ -195,11 +195,20 @@ extension StandingProbeClient: ProbeConnectionOwner {
     state = isStanding ? .standing(connection) : .disconnected
     if let fault {
       let warning: String? = connection.evidence == nil ? nil : connection.warning
-      report(ProbeResult(outcome: fault, warning: warning, evidence: connection.evidence))
+      report(
+        ProbeResult(outcome: fault, warning: warning, evidence: connection.evidence, listener: connection.listener)
+      )
     } else if !attempt.isExtra || connection.evidence != nil {
       // Redis Sentinel closes a server's connections when promoting it, so an unscheduled attempt reports a role too.
       let span = Duration.nanoseconds((NIODeadline.now() - attempt.started).nanoseconds)
-      report(ProbeResult(outcome: .passed(span), warning: connection.warning, evidence: connection.evidence))
+      report(
+        ProbeResult(
+          outcome: .passed(span),
+          warning: connection.warning,
+          evidence: connection.evidence,
+          listener: connection.listener
+        )
+      )
     }
     // A keep-alive server sometimes closes along with its response: at a request limit, or during shutdown, when other
     // workers may answer a little longer. That calls for a recheck, unless the server closes after every response.

@@ -28,6 +28,8 @@ struct Conversation {
   var tls: TLSSettings?
   /// Whether TLS starts right after connecting, without a cleartext negotiation.
   var beginsWithTLS = false
+  /// Whether each new connection looks up which process listens on the target.
+  var identifiesListener: Bool = false
   /// Creates the dialogue for a new connection. Returns nil if the probe only connects.
   let begin: () throws(DialogueUnavailable) -> (any Dialogue)?
 }
@@ -68,6 +70,7 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   private var lastError: (any Error)?
   private(set) var answers = 0
   private(set) var lastAnswerWasGood = false
+  private(set) var listener: UInt64?
 
   init(_ conversation: Conversation, owner: any ProbeConnectionOwner) {
     self.conversation = conversation
@@ -160,6 +163,9 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
   func channelActive(context: ChannelHandlerContext) {
     if Connecting.isConnectedToItself(context.channel) { return end(with: .refused) }
     onStep?("connected")
+    if conversation.identifiesListener {
+      listener = ListenerIdentity.of(conversation.target, connectedBy: context.channel)
+    }
     if conversation.beginsWithTLS { startTLS(after: [], in: context.pipeline.syncOperations) } else { ask() }
   }
 

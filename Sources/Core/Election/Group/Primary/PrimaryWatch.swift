@@ -20,6 +20,10 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
   /// Whether a superseded primary is marked as such. False with VRRP, which elects by priority alone and has no
   /// handover that could be forced.
   private var marks = false
+  /// By probe name. Only a probe that has met a full database has an entry.
+  private var full: [String: FullDatabase] = [:]
+  /// The probes whose latest answer, "too many connections", is being excused.
+  private(set) var fullProbes: Set<String> = []
   var conflict = PrimaryConflict()
   var polling = RolePolling()
   var refusal = VacancyRefusal()
@@ -36,6 +40,8 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     probes = follows ? settings.probes.filter { $0.kind.role == .primary }.map(\.name) : []
     marks = follows && settings.vrrp == nil
     if !follows { (memory, role, isAnswering) = (RoleMemory(), .unknown, nil) }
+    full = full.filter { [probes] in probes.contains($0.key) }
+    memory.listeners = memory.listeners.filter { [probes] in probes.contains($0.key) }
   }
 
   /// Restores the role history that an earlier run of the agent saved in the state file.
@@ -110,6 +116,40 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     let record: RoleRecord? = record(to: nil)
     if record != told { pass.tellPeers() }
     (kept, told) = (memory, record)
+  }
+
+  // MARK: A full database
+
+  /// Records which process gave a result of a `role: primary` probe, and returns the result that counts in its place.
+  mutating func noteFullness(_ result: ProbeResult, of probe: GroupHealth.Probe, isUndisputed: Bool) -> ProbeResult {
+    let name: String = probe.specification.name
+    memory.noteListener(of: result, probe: name)
+    if result.outcome.isSuccess { full[name] = nil }
+    if result.outcome.isTooManyConnections, full[name] == nil { full[name] = FullDatabase() }
+    let listener: UInt64? = memory.listeners[name]
+    return full[name]?.note(result, listener: listener, isUndisputed: isUndisputed, probe.judgement) ?? result
+  }
+
+  var hasFullDatabase: Bool { !full.isEmpty || !fullProbes.isEmpty }
+
+  /// Begins and ends the excuses, and returns the results that the probes' verdicts must now count.
+  mutating func reviewFullness(isUndisputed: Bool, in group: String, _ health: GroupHealth, _ pass: inout Pass)
+    -> [(probe: String, result: ProbeResult)]
+  {
+    var due: [(probe: String, result: ProbeResult)] = []
+    for probe in health.probes {
+      let name: String = probe.specification.name
+      let listener: UInt64? = memory.listeners[name]
+      for result in full[name]?.review(listener: listener, isUndisputed: isUndisputed, probe.judgement) ?? [] {
+        due.append((name, result))
+      }
+    }
+    let excused = Set(full.filter { $0.value.isExcused }.keys)
+    for name in excused.symmetricDifference(fullProbes).sorted() {
+      pass.journal(.serviceFull(group: group, probe: name, isFull: excused.contains(name)))
+    }
+    fullProbes = excused
+    return due
   }
 
   // MARK: Comparing

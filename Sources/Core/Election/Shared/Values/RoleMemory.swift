@@ -25,6 +25,8 @@ package struct RoleMemory: Hashable, Codable, Sendable {
   package var isRoleByRestart = false
   /// Whether the server was a primary when this node first saw it, and has not had the VIPs since.
   package var isUnproven: Bool = false
+  /// The listening process that last passed each `role: primary` probe, by probe name. See `ProbeResult.listener`.
+  package var listeners: [String: UInt64] = [:]
   /// The replication history that Redis reported before its last restart as primary.
   var formerHistory: RoleEvidence.History?
 
@@ -54,6 +56,15 @@ package struct RoleMemory: Hashable, Codable, Sendable {
       formerHistory = history
     }
     return isPromotion
+  }
+
+  /// Remembers the process that passes a probe, and forgets it once it has ended or has stated why it does not pass.
+  mutating func noteListener(of result: ProbeResult, probe: String) {
+    if result.outcome.isSuccess {
+      listeners[probe] = result.listener
+    } else if result.outcome.deniesRole || result.evidence != nil {
+      listeners[probe] = nil
+    }
   }
 
   /// Records a peer's tenure (period as primary). A record without a tenure ends the known one only if it says replica,

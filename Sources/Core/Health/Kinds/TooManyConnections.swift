@@ -1,0 +1,16 @@
+// The answer of a database that has no connection left for the probe. It states no role.
+
+import Protocols
+
+extension ProbeOutcome {
+  private static let connectionLimit: String = "too many connections: "
+
+  /// Returns the failure for a database at its connection limit, given the server's message.
+  package static func tooManyConnections(_ message: String) -> ProbeOutcome {
+    .unexpected(connectionLimit + ReceivedText.shown(message, atMost: 160))
+  }
+
+  package var isTooManyConnections: Bool {
+    if case .unexpected(let cause) = self { cause.hasPrefix(Self.connectionLimit) } else { false }
+  }
+}
