@@ -7,6 +7,8 @@ package struct BalancedServer: Hashable, Sendable {
   package internal(set) var specification: ServerSpecification
   /// The probe's verdict. A server counts as healthy until the first verdict, so that a new director can serve at once.
   package internal(set) var judgement: RiseFall
+  /// Since when its probe could not be run.
+  var unprobedSince: Instant?
   /// Set while `baton drain` keeps new connections away from the server.
   package internal(set) var drain: Drain?
   /// When the server's slow start began; nil once it has its full weight.

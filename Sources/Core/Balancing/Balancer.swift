@@ -44,9 +44,11 @@ package struct Balancer: Hashable, Sendable {
 
   /// Records a probe result. A result for a server that is no longer configured is ignored.
   package mutating func record(_ result: ProbeResult, of server: Endpoint, at now: Instant) -> [BalanceEvent] {
-    guard let index = index(of: server), servers[index].specification.probe != nil,
-      let change = servers[index].judgement.record(result, at: now - Instant(nanoseconds: 0))
-    else { return [] }
+    guard let index = index(of: server), servers[index].specification.probe != nil else { return [] }
+    servers[index].unprobedSince = result.outcome.isEvidence ? nil : servers[index].unprobedSince ?? now
+    let result: ProbeResult =
+      isStale(servers[index], at: now) ? ProbeResult(outcome: .unmet("\(result.outcome)")) : result
+    guard let change = servers[index].judgement.record(result, at: now - Instant(nanoseconds: 0)) else { return [] }
     let server = servers[index].server
     switch change.to {
     case .failing:
@@ -57,6 +59,13 @@ package struct Balancer: Hashable, Sendable {
       return [.serverUp(server)] + reviewQuorum()
     case .passing, .unknown: return []
     }
+  }
+
+  /// Whether a server has not been probed for a minute, while another is known to be fit. If no probe runs, the fault is
+  /// this host's, and failing all servers would turn it into an outage.
+  private func isStale(_ server: BalancedServer, at now: Instant) -> Bool {
+    guard let since: Instant = server.unprobedSince, now - since >= .seconds(60) else { return false }
+    return servers.contains { $0.isFit && $0.judgement.lastOutcome?.isSuccess == true }
   }
 
   /// Stops new connections to a server for `span`, or indefinitely. If it is already drained, only the end time

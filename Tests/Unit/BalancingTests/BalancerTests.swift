@@ -70,6 +70,21 @@ struct BalancerTests {
     #expect(balancer.weights() == [1: 1, 2: 1])
   }
 
+  @Test func `a server that cannot be probed leaves after a minute, unless no other can be probed either`() {
+    for (unprobed, left): ([UInt32], Int) in [([1], 1), ([1, 2], 2)] {
+      var balancer = service(1, 1)
+      _ = balancer.find(1, healthy: true) + balancer.find(2, healthy: true)
+      for second in 0...62 {
+        #expect(balancer.weights().count == 2)
+        for number in unprobed {
+          let result = ProbeResult(outcome: .notAsked("EADDRNOTAVAIL"))
+          _ = balancer.record(result, of: server(number).endpoint, at: start + .seconds(second))
+        }
+      }
+      #expect(balancer.weights().count == left)
+    }
+  }
+
   @Test func `a server can keep its connections when it fails`() {
     var balancer = service(1, 1) { $0.onFailure = .drain }
     _ = balancer.find(1, healthy: false)
