@@ -51,6 +51,9 @@ package struct ProbeSchedule: Hashable, Sendable {
     isHealthy = isSuccess
   }
 
+  /// Returns to the regular interval until the next result is noted.
+  package mutating func endRun() { run = 0 }
+
   /// Returns the start time of the next regular attempt, with jitter. Missed intervals are skipped.
   ///
   /// - Parameter luck: A random number from 0 to 1.

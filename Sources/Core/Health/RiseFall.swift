@@ -141,11 +141,16 @@ package struct RiseFall: Hashable, Codable, Sendable {
     return true
   }
 
-  /// Notes an attempt that a full service has turned away, which neither extends nor ends a streak. A service that is
-  /// seen to serve its clients needs no other first verdict.
+  /// Notes an attempt that a full service has turned away. A service that is seen to serve its clients needs no other
+  /// first verdict.
   package mutating func excuseFull(_ result: ProbeResult) -> Change? {
     lastOutcome = result.outcome
     stalledAt = nil
+    // An attempt has no evidence if all clients pause during it. In a long peak, such attempts would add up to `fall`.
+    if state == .passing, let lastFailure, [.timeout, .reset, .closed].contains(ProbeVerdict(lastFailure)) {
+      streak = 0
+      failures = 0
+    }
     guard state == .unknown else { return nil }
     state = .passing
     return Change(from: .unknown, to: .passing, result: result)

@@ -42,6 +42,7 @@ package final class ProbeRunner: Sendable {
   private let group: MultiThreadedEventLoopGroup
   private let loop: any EventLoop
   private let probes: NIOLoopBoundBox<[ProbeKey: ScheduledProbe]>
+  private let services: NIOLoopBoundBox<[Endpoint: ServiceObserver]>
   private let watching: WatchClients
   private let prober: NIOLoopBoundBox<ProberLink?>
   private let turns: NIOLoopBoundBox<ConcurrencyLimiter>
@@ -65,6 +66,7 @@ package final class ProbeRunner: Sendable {
     group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     loop = group.next()
     probes = .makeBoxSendingValue([:], eventLoop: loop)
+    services = .makeBoxSendingValue([:], eventLoop: loop)
     self.watching = watching
     prober = .makeBoxSendingValue(nil, eventLoop: loop)
     turns = .makeBoxSendingValue(ConcurrencyLimiter(limit: ProbeLoad.defaultAtOnce), eventLoop: loop)
@@ -101,8 +103,14 @@ package final class ProbeRunner: Sendable {
   /// runs at once; the rest stop, and report nothing once the runner's thread has applied the change. Must not be
   /// called after `stop`.
   ///
-  /// - Parameter atOnce: How many attempts may be under way.
-  package func update(_ specifications: [ProbeKey: ProbeSpecification], atOnce: Int = ProbeLoad.defaultAtOnce) {
+  /// - Parameters:
+  ///   - vips: Each group's VIPs, on which a full service must be seen to serve clients.
+  ///   - atOnce: How many attempts may be under way.
+  package func update(
+    _ specifications: [ProbeKey: ProbeSpecification],
+    vips: [String: Set<IPAddress>] = [:],
+    atOnce: Int = ProbeLoad.defaultAtOnce
+  ) {
     loop.execute { [self] in
       results.value.handOver()
       turns.value.setLimit(atOnce)
@@ -111,6 +119,7 @@ package final class ProbeRunner: Sendable {
         if let running = probes.value[key], running.runs(specification) { next[key] = running }
       }
       for (key, old) in probes.value where next[key] == nil { old.stop() }
+      var added: [ScheduledProbe] = []
       for (key, specification) in specifications where next[key] == nil {
         // A dead prober fails only probes of the local service; it must not disqualify a peer or empty a pool of
         // servers.
@@ -129,10 +138,28 @@ package final class ProbeRunner: Sendable {
           results.value.add(result, of: key)
         }
         next[key] = probe
-        probe.start()
+        added.append(probe)
       }
       probes.value = next
+      watchFullness(specifications, vips: vips)
+      for probe in added { probe.start() }
     }
+  }
+
+  /// Gives a `FullnessWatch` to each probe of a local TCP service, and keeps those that still fit.
+  private func watchFullness(_ specifications: [ProbeKey: ProbeSpecification], vips: [String: Set<IPAddress>]) {
+    var used: [Endpoint: ServiceObserver] = [:]
+    for (key, specification) in specifications where key.node == nil && key.server == nil {
+      guard let probe = probes.value[key], let endpoint = specification.kind.fullnessEndpoint else { continue }
+      let service = used[endpoint] ?? services.value[endpoint] ?? ServiceObserver(of: endpoint, on: loop)
+      used[endpoint] = service
+      let addresses: Set<IPAddress> = vips[key.group] ?? []
+      guard probe.fullness?.fits(specification, vips: addresses) != true else { continue }
+      probe.fullness =
+        addresses.isEmpty ? nil : FullnessWatch(specification, vips: addresses, service: service, on: loop)
+    }
+    for (endpoint, service) in services.value where used[endpoint] == nil { service.stop() }
+    services.value = used
   }
 
   /// Runs an unscheduled attempt of these probes, which counts like any other. Not to be called after `stop`.
@@ -181,6 +208,7 @@ package final class ProbeRunner: Sendable {
     loop.execute { [self] in
       for probe in probes.value.values { probe.stop() }
       probes.value = [:]
+      for service in services.value.values { service.stop() }
       prober.value?.stop()
       group.shutdownGracefully { _ in completion() }
     }

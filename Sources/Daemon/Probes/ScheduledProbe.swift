@@ -34,7 +34,20 @@ final class ScheduledProbe {
 
   /// How many attempts in a row could not be made.
   private var unasked = 0
+  /// Whether an attempt has been ended without a result, and the client has reported nothing since.
+  private var isSilent: Bool = false
+  /// The start of the latest attempt that has ended, or the time of an unscheduled result.
+  private var latestAttempt: NIODeadline = .distantPast
   private(set) var history = ProbeHistory()
+
+  /// Finds out whether the service is full. Nil if this probe cannot tell.
+  var fullness: FullnessWatch? {
+    didSet {
+      oldValue?.stop()
+      fullness?.onExit = { [weak self] in self?.askAfresh() }
+      fullness?.onResult = { [weak self] result, keepsPace in self?.count(result, keepsPace: keepsPace) }
+    }
+  }
 
   /// Creates the probe without starting it.
   ///
@@ -58,6 +71,7 @@ final class ScheduledProbe {
     self.report = report
     timing = ProbeSchedule(specification, start: Self.time(loop.now), phase: luck())
     client = makeClient { [weak self] result in self?.take(result) }
+    client?.reportSigns { [weak self] sign in self?.fullness?.note(sign) }
   }
 
   /// Returns whether `other` has the same check and timing, so that this probe can keep running after a reload.
@@ -86,6 +100,7 @@ final class ScheduledProbe {
     timer?.cancel()
     turns.withdraw(self)
     client?.stop()
+    fullness = nil
     if case .asking = state { turns.finish() }
     state = .stopped
   }
@@ -102,7 +117,11 @@ final class ScheduledProbe {
       state = .asking(since: since, isDue: true)
       // A client that never reports would hold its slot for ever, so the attempt is ended after twice the timeout.
       let overdue = since + TimeAmount(specification.timeout) * 2
-      if loop.now < overdue { schedule(at: overdue) } else { ended(since) }
+      guard loop.now >= overdue else { return schedule(at: overdue) }
+      // A stall of this process explains one missing result. From the second on, the verdict is known to be stale.
+      guard !isSilent else { return take(ProbeResult(outcome: .notAsked("its attempts give no result"))) }
+      isSilent = true
+      endAttempt()
     case .waiting, .stopped:
       break
     }
@@ -116,17 +135,19 @@ final class ScheduledProbe {
   }
 
   private func take(_ result: ProbeResult) {
+    isSilent = false
+    endAttempt()
+    guard let fullness else { return count(result) }
+    if let result: ProbeResult = fullness.take(result) { count(result) }
+  }
+
+  private func count(_ result: ProbeResult, keepsPace: Bool = false) {
     history.note(result.outcome)
     if result.outcome.isEvidence {
       unasked = 0
-      timing.note(isSuccess: result.outcome.isSuccess)
+      if keepsPace { timing.endRun() } else { timing.note(isSuccess: result.outcome.isSuccess) }
     }
-    switch state {
-    case .asking(let since, _): ended(since)
-    // An unscheduled result also brings the next attempt forward to `fast-interval`, like any other result.
-    case .resting: hurry(after: loop.now)
-    case .waiting, .stopped: break
-    }
+    if case .resting = state { hurry(after: latestAttempt) }
     if !result.outcome.isEvidence { tryAgain() }
     report(result)
   }
@@ -139,14 +160,14 @@ final class ScheduledProbe {
     if deadline < timerDeadline { schedule(at: deadline) }
   }
 
-  private func ended(_ since: NIODeadline) {
-    guard case .asking(_, let isDue) = state else { return }
-    state = .resting
-    if isDue {
-      schedule(at: loop.now)
-    } else {
-      hurry(after: since)
+  private func endAttempt() {
+    guard case .asking(let since, let isDue) = state else {
+      latestAttempt = loop.now
+      return
     }
+    latestAttempt = since
+    state = .resting
+    if isDue { schedule(at: loop.now) }
     turns.finish()
   }
 
@@ -166,7 +187,7 @@ final class ScheduledProbe {
     }
   }
 
-  private static func time(_ deadline: NIODeadline) -> Duration { .nanoseconds(Int64(deadline.uptimeNanoseconds)) }
+  static func time(_ deadline: NIODeadline) -> Duration { .nanoseconds(Int64(deadline.uptimeNanoseconds)) }
 
   private static func deadline(_ time: Duration) -> NIODeadline { .uptimeNanoseconds(0) + TimeAmount(time) }
 }

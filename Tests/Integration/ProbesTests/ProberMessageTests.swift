@@ -45,7 +45,7 @@ import Testing
     let messages: [ProberMessage] = [
       .open(1, .http(http), timeout: .milliseconds(900)), .ask(.max, isWatched: true), .ask(0, isWatched: false),
       .yield(3),
-      .close(4), .step(5, "connected"),
+      .close(4), .step(5, "connected"), .sign(6, .closedUnread), .sign(6, .connecting), .sign(6, .unanswered(port: 9)),
     ]
     for message in messages { #expect(try carry(message) == message) }
   }

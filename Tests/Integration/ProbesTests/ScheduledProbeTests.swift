@@ -115,6 +115,28 @@ private func specification(_ interval: Duration, timeout: Duration, fast: Durati
     stage.stop()
   }
 
+  @Test func `a client that never reports leaves its verdict stale, and says so`() {
+    final class Mute: ProbeClient {
+      var onStep: ((String) -> Void)?
+      func ask() {}
+      func stop() {}
+    }
+    let loop = EmbeddedEventLoop()
+    var outcomes: [ProbeOutcome] = []
+    let probe = ScheduledProbe(
+      specification(.seconds(1), timeout: .seconds(1)),
+      on: loop,
+      turns: ConcurrencyLimiter(limit: 1),
+      luck: { 0.5 },
+      client: { _ in Mute() },
+      report: { outcomes.append($0.outcome) }
+    )
+    probe.start()
+    loop.advanceTime(by: .seconds(5))
+    probe.stop()
+    #expect(outcomes == [.notAsked("its attempts give no result")])
+  }
+
   @Test func `a day of a healthy service brings no false verdict, and as many attempts as it has intervals`() {
     let stage = Stage()
     stage.add(specification(.seconds(1), timeout: .seconds(1), fast: .milliseconds(200)))

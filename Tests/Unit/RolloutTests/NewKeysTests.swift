@@ -13,6 +13,8 @@ import Testing
     ("groups: { web: { ride-through: 0s } }", "0.1.0", "ride-through"), ("heartbeat: { interval: 1s }", "0.1.0", nil),
     ("groups: { web: { ride-through: 0s } }", "0.10.0", nil),
     ("groups: { web: { probes: { a: { http: x, debounce: 1s } } } }", "0.3.0", "debounce (of this kind of probe)"),
+    ("groups: { web: { probes: { a: { http: x, when-full: fail } } } }", "0.4.0", "when-full"),
+    ("groups: { web: { probes: { a: { http: x, when-full: keep } } } }", "0.5.0", nil),
     ("groups: { web: { probes: { a: { process: x, debounce: 1s } } } }", "0.3.0", nil),
   ])
   func `a running daemon is judged by its version`(text: String, version: String, key: String?) throws {

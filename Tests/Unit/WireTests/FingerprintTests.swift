@@ -223,7 +223,7 @@ struct FingerprintTests {
         "timeout": { $0.timeout = .seconds(1) }, "rise": { $0.rise = 3 }, "fall": { $0.fall = 2 },
         "holdDown": { $0.holdDown?.longest = .seconds(301) }, "consequence": { $0.consequence = .weight(50) },
         "peers": { $0.peers = .both }, "formerRise": { $0.formerRise = 5 },
-        "verdictDebounce": { $0.verdictDebounce = .seconds(1) },
+        "verdictDebounce": { $0.verdictDebounce = .seconds(1) }, "whenFull": { $0.whenFull = .keep },
       ],
       { $0.groups[0].probes[0] = $1 }
     )

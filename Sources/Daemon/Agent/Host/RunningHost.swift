@@ -1,5 +1,6 @@
 // The main thread's view of the parts that a witness lacks: the guardian, the probes and the kernel thread.
 
+import Base
 import ConfigFile
 import Election
 import Guardian
@@ -54,7 +55,9 @@ struct RunningHost {
   func prepare(for settings: ClusterSettings) { host.guardian.setPlan(Self.plan(settings, host, isGated: isGated)) }
 
   func probe(_ configuration: NodeConfiguration) {
-    probes.update(configuration.settings.probeSpecifications, atOnce: configuration.probesAtOnce)
+    var vips: [String: Set<IPAddress>] = [:]
+    for group in configuration.settings.groups { vips[group.name] = Set(group.virtualAddresses.map(\.address)) }
+    probes.update(configuration.settings.probeSpecifications, vips: vips, atOnce: configuration.probesAtOnce)
   }
 
   /// To be called when the node has left.

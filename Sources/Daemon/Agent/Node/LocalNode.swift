@@ -52,7 +52,7 @@ final class LocalNode {
   func connect(_ probes: ProbeRunner) { host?.probes = probes }
 
   func probed(_ results: [ProbeRunner.Finished]) {
-    effects.outages.note(results)
+    effects.outages.note(results, for: driver)
     driver.handle(
       results.lazy.map { key, result in
         .probe(group: WireID(name: key.group), name: key.probe, of: key.node, result: result)

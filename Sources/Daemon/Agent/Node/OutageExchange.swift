@@ -44,10 +44,18 @@ final class OutageExchange {
   // MARK: Measuring
 
   /// Records probe results for outage measurement. Call it before the node sees them.
-  func note(_ results: [ProbeRunner.Finished]) {
+  func note(_ results: [ProbeRunner.Finished], for driver: NodeDriver) {
     let now: Instant = BootClock.now
     for (key, result) in results where key.node == nil {
-      ledger.note(result.outcome, of: ProbeName(group: key.group, probe: key.probe), at: now)
+      // A full service serves its clients, so an outage that follows has not begun yet.
+      var outcome: ProbeOutcome = result.outcome
+      if result.isFull, let health = driver.health(of: WireID(name: key.group)),
+        let index = health.index(of: key.probe),
+        result.isExcusedAsFull(by: health.probes[index].specification)
+      {
+        outcome = .passed(.zero)
+      }
+      ledger.note(outcome, of: ProbeName(group: key.group, probe: key.probe), at: now)
     }
   }
 

@@ -88,6 +88,8 @@ package final class GRPCConnection: ProbeConnection {
     client.start(call)
   }
 
+  package func sign(hasEnded: Bool) -> Fullness.Sign? { limiter.sign(hasEnded: hasEnded) }
+
   package func close() {
     let isIdle: Bool = if case .idle = state { true } else { false }
     state = .over

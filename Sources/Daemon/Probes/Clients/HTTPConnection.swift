@@ -115,6 +115,8 @@ package final class HTTPConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
+  package func sign(hasEnded: Bool) -> Fullness.Sign? { limiter.sign(hasEnded: hasEnded) }
+
   package func close() {
     let isIdle = if case .idle = state { true } else { false }
     state = .over

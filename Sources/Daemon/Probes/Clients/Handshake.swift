@@ -56,6 +56,8 @@ final class Handshake: ProbeConnection {
   /// Does nothing, because this probe only connects and sends no request.
   func ask() {}
 
+  func sign(hasEnded: Bool) -> Fullness.Sign? { hasEnded ? .closedUnread : .connecting }
+
   func close() {
     look?.cancel()
     socket = nil

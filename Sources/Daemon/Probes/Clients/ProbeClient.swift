@@ -11,12 +11,15 @@ package protocol ProbeClient: AnyObject {
   func stop()
   /// Releases resources held between attempts, such as an idle connection, because the process is short of them.
   func yield()
+  /// Sets the callback for signs that the service is turning an attempt away. They precede the attempt's result.
+  func reportSigns(to take: @escaping (Fullness.Sign) -> Void)
   /// Called after each step of an attempt, with a description such as "connected".
   var onStep: ((String) -> Void)? { get set }
 }
 
 extension ProbeClient {
   package func yield() {}
+  package func reportSigns(to take: @escaping (Fullness.Sign) -> Void) {}
 }
 
 /// Creates the client for a probe. `report` is called on the event loop.

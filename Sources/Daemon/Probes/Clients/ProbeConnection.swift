@@ -30,6 +30,8 @@ package protocol ProbeConnection: AnyObject {
   func open(on loop: any EventLoop, timeout: TimeAmount)
   /// Sends a request on the connection, which must be new or idle.
   func ask()
+  /// Returns what shows that the service may not have taken this connection, or nil if it has.
+  func sign(hasEnded: Bool) -> Fullness.Sign?
   /// Closes the connection. The owner receives no further callbacks.
   func close()
 }

@@ -32,6 +32,8 @@ struct StandingAttempt {
   var isExtra: Bool
   /// Whether the idle persistent connection was timed out by TCP keepalive before this attempt.
   var followsSilence = false
+  /// Whether the service has closed one of this attempt's connections without reading from it.
+  var wasClosedUnread: Bool = false
   private var usesStandingConnection: Bool
   private var standingConnectionBroke: Bool
   /// Whether the previous attempt's connection was open when this one began, and may yet turn out to be broken.

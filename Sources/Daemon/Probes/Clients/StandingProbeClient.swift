@@ -29,6 +29,7 @@ final class StandingProbeClient: ProbeClient {
   private let loop: any EventLoop
   private let report: (ProbeResult) -> Void
   var onStep: ((String) -> Void)?
+  private var onSign: ((Fullness.Sign) -> Void)?
   private var state = State.disconnected
   /// The previous attempt's connection, kept open while the current attempt uses a new one.
   private var predecessor: (any ProbeConnection)?
@@ -84,6 +85,8 @@ final class StandingProbeClient: ProbeClient {
     state = .stopped
   }
 
+  func reportSigns(to take: @escaping (Fullness.Sign) -> Void) { onSign = take }
+
   func yield() {
     guard case .standing(let connection) = state else { return }
     state = .disconnected
@@ -128,7 +131,17 @@ final class StandingProbeClient: ProbeClient {
     }
     // The attempt may have finished synchronously, and another may have started and set its own deadline.
     guard isUnderWay, deadline == nil else { return }
-    deadline = loop.assumeIsolated().scheduleTask(in: timeout) { [weak self] in self?.timedOut() }
+    let end: NIODeadline = loop.now + timeout
+    let half: TimeAmount = .nanoseconds(timeout.nanoseconds / 2)
+    deadline = loop.assumeIsolated().scheduleTask(in: half) { [weak self] in self?.passedHalfTime(before: end) }
+  }
+
+  /// Only while the connection is open can the kernel say whether the service has accepted it.
+  private func passedHalfTime(before end: NIODeadline) {
+    guard isUnderWay else { return }
+    deadline?.cancel()
+    deadline = loop.assumeIsolated().scheduleTask(deadline: end) { [weak self] in self?.timedOut() }
+    if case .asking(_, let connection) = state, let sign = connection.sign(hasEnded: false) { onSign?(sign) }
   }
 
   private var isUnderWay: Bool {
@@ -225,8 +238,12 @@ extension StandingProbeClient: ProbeConnectionOwner {
       let wasHealthy: Bool = connection.lastAnswerWasGood || connection.evidence != nil
       standingConnectionEnded(wasHealthy: wasHealthy, saidGoodbye: connection.saidGoodbye)
     case .asking(var attempt, connection):
+      let isClose: Bool = outcome == .closed || outcome == .reset
+      if isClose, connection.sign(hasEnded: true) != nil { attempt.wasClosedUnread = true }
       switch attempt.connectionFailed(outcome, saidGoodbye: connection.saidGoodbye) {
-      case .finish(let result): finish(result, in: .disconnected)
+      case .finish(let result):
+        if isClose, attempt.wasClosedUnread { onSign?(.closedUnread) }
+        finish(result, in: .disconnected)
       case .reconnect(let delay): reconnect(for: attempt, after: delay)
       }
     case .standing, .asking, .disconnected, .broken, .pausing, .stopped:

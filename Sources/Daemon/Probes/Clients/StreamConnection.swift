@@ -134,6 +134,8 @@ final class StreamConnection: ChannelInboundHandler, ProbeConnection {
     }
   }
 
+  func sign(hasEnded: Bool) -> Fullness.Sign? { limiter.sign(hasEnded: hasEnded) }
+
   func close() {
     guard case .idle = state else {
       state = .over

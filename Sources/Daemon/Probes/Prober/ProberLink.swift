@@ -167,6 +167,7 @@ final class ProberLink {
       pause = .zero
       clients[number]?.take(result)
     case .step(let number, let step): clients[number]?.onStep?(step)
+    case .sign(let number, let sign): clients[number]?.onSign?(sign)
     case .arbiterNews(let news):
       pause = .zero
       onNews?(news)
@@ -179,6 +180,7 @@ final class ProberLink {
 /// A proxy for a probe client that runs in the prober process. Confined to one event loop.
 final class RemoteProbeClient: ProbeClient {
   var onStep: ((String) -> Void)?
+  fileprivate var onSign: ((Fullness.Sign) -> Void)?
   private let kind: ProbeSpecification.Kind
   private let timeout: TimeAmount
   private let link: ProberLink
@@ -217,6 +219,8 @@ final class RemoteProbeClient: ProbeClient {
     askedAt = link.now
     if let question { link.send(question) }
   }
+
+  func reportSigns(to take: @escaping (Fullness.Sign) -> Void) { onSign = take }
 
   func stop() { link.remove(number) }
 

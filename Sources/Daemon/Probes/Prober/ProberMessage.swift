@@ -24,11 +24,12 @@ package enum ProberMessage: Codable, Hashable {
   // Messages from the prober to the agent.
   case result(UInt32, ProbeResult)
   case step(UInt32, String)
+  case sign(UInt32, Fullness.Sign)
   case arbiterNews([ArbiterNews])
   case arbiterState(ArbiterState)
 
   private enum Kind: UInt8 {
-    case json, ask, watchedAsk, passed, gone
+    case json, ask, watchedAsk, passed, gone, closedUnread
   }
 
   /// The results that indicate a crashed service, encoded by index because they are urgent. Swift's runtime would spend
@@ -49,6 +50,7 @@ package enum ProberMessage: Codable, Hashable {
     guard let kind, let number = bytes.readInteger(as: UInt32.self) else { throw ProberFault.malformed }
     switch kind {
     case .ask, .watchedAsk: self = .ask(number, isWatched: kind == .watchedAsk)
+    case .closedUnread: self = .sign(number, .closedUnread)
     case .gone:
       guard let index = bytes.readInteger(as: UInt8.self).map(Int.init), index < Self.gone.count else {
         throw ProberFault.malformed
@@ -71,6 +73,7 @@ package enum ProberMessage: Codable, Hashable {
     switch self {
     case .ask(let number, let isWatched):
       bytes.writeMultipleIntegers((isWatched ? Kind.watchedAsk : .ask).rawValue, number)
+    case .sign(let number, .closedUnread): bytes.writeMultipleIntegers(Kind.closedUnread.rawValue, number)
     case .result(let number, let result):
       if case .passed(let span) = result.outcome, result == ProbeResult(outcome: .passed(span)) {
         bytes.writeMultipleIntegers(Kind.passed.rawValue, number, span.nanoseconds)
@@ -79,7 +82,7 @@ package enum ProberMessage: Codable, Hashable {
       } else {
         fallthrough
       }
-    case .open, .yield, .close, .step, .arbitrate, .dismissArbiter, .claim, .arbiterNews, .arbiterState:
+    case .open, .yield, .close, .step, .sign, .arbitrate, .dismissArbiter, .claim, .arbiterNews, .arbiterState:
       bytes.writeInteger(Kind.json.rawValue)
       bytes.writeBytes(try JSONEncoder().encode(self))
     }

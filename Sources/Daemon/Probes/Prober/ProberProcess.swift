@@ -93,12 +93,13 @@ package enum ProberProcess {
       clients[number] = makeClient(for: kind, timeout: TimeAmount(timeout), on: loop) { result in
         agent.send(.result(number, result))
       }
+      if kind.fullnessEndpoint != nil { clients[number]?.reportSigns { agent.send(.sign(number, $0)) } }
     case .ask(let number, let isWatched):
       clients[number]?.onStep = isWatched ? { agent.send(.step(number, $0)) } : nil
       clients[number]?.ask()
     case .yield(let number): clients[number]?.yield()
     case .close(let number): clients.removeValue(forKey: number)?.stop()
-    case .result, .step, .arbitrate, .dismissArbiter, .claim, .arbiterNews, .arbiterState: break
+    case .result, .step, .sign, .arbitrate, .dismissArbiter, .claim, .arbiterNews, .arbiterState: break
     }
   }
 
@@ -122,7 +123,7 @@ package enum ProberProcess {
       arbiter?.stop()
       arbiter = nil
     case .claim(let claims): arbiter?.claim(claims)
-    case .open, .ask, .yield, .close, .result, .step, .arbiterNews, .arbiterState: break
+    case .open, .ask, .yield, .close, .result, .step, .sign, .arbiterNews, .arbiterState: break
     }
   }
 }

@@ -130,7 +130,7 @@ struct PollError: Error, Hashable {
 }
 
 /// An atomic flag that is set once and can be read from any thread.
-private final class StopFlag: Sendable {
+final class StopFlag: Sendable {
   private let state = Atomic(false)
 
   var isRaised: Bool { state.load(ordering: .acquiring) }

@@ -15,7 +15,8 @@ extension Reader where Value == DraftGroup {
       map in
       let interface = map.optional("interface", .interface)
       let addresses: [DraftAddress]? = virtualAddresses(map, on: interface)
-      let probes = map.optional("probes", Reader<[DraftProbe]>.probes(of: name.value).withKeys)
+      let hasVIPs: Bool = map.has("virtual-addresses")
+      let probes = map.optional("probes", Reader<[DraftProbe]>.probes(hasVIPs: hasVIPs).withKeys)
       adviseProbes(map)
       map.accept("judge", for: "require")
       let rule = map.optional("require", .rule(among: probes?.keys ?? []))

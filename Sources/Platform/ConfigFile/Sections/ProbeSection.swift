@@ -27,21 +27,23 @@ package enum ProbeDefaults {
 }
 
 extension Reader where Value == [DraftProbe] {
-  static func probes(of group: String) -> Reader {
+  static func probes(hasVIPs: Bool) -> Reader {
     named("probe", count: 0...GroupSettings.maximumProbes, example: "http: { http: \"http://127.0.0.1/\" }") { name in
-      .probe(name.value, of: group)
+      .probe(name.value, hasVIPs: hasVIPs)
     }
   }
 }
 
 extension Reader where Value == DraftProbe {
-  fileprivate static func probe(_ name: String, of group: String) -> Reader {
+  fileprivate static func probe(_ name: String, hasVIPs: Bool) -> Reader {
     section("a probe's settings", example: "{ http: \"http://127.0.0.1:8080/health\" }") { map in
       let probe = ProbeSpecification.read(map, name: name)
       let weight = map.located("weight", .weight)
       let consequence = consequence(map, weight?.value)
       let peers = map.optional("peers", .peers)
+      let whenFull: ProbeSpecification.WhenFull = WhenFullKey.read(map, of: probe?.kind, peers: peers, hasVIPs: hasVIPs)
       guard var probe else { return nil }
+      probe.whenFull = whenFull
       checkPeers(map, probe.kind)
       (probe.consequence, probe.peers) = (consequence, peers)
       return DraftProbe(

@@ -50,6 +50,7 @@ struct ServerProbe {
       because: "the probe of a server decides about that server alone",
       "remove it, or write a probe of the group"
     )
+    map.reject(["when-full"], because: "this host cannot see a real server's sockets", "remove it, and raise `fall`")
     map.finish()
     guard let probe, let asked = probe.kind.endpoint?.address, asked.isLoopback, !server.address.isLoopback else {
       return probe

@@ -27,7 +27,7 @@ package struct SocketTable: ~Copyable {
   /// `idiag_timer` of what remains of a closed socket.
   private static let timeWait: UInt8 = 3
   /// The kernel tries the conditions of a filter one by one.
-  private static let mostFiltered: Int = 32
+  static let mostFiltered: Int = 32
 
   /// The sockets whose own address is one of these, and if asked for, those whose peer is.
   package mutating func connections(of addresses: Set<IPAddress>, withClients: Bool, withHandshakes: Bool = false)
@@ -101,20 +101,26 @@ package struct SocketTable: ~Copyable {
     return destroy([none]).compactMap(\.self).first { $0.code != ENOENT }
   }
 
-  private static func request(family: Int32) -> inet_diag_req_v2 {
+  static func request(family: Int32) -> inet_diag_req_v2 {
     var request = inet_diag_req_v2()
     (request.sdiag_family, request.sdiag_protocol) = (UInt8(family), UInt8(IPPROTO_TCP))
     return request
   }
 
-  /// A program (`struct inet_diag_bc_op`) that accepts a socket by jumping to its end, and rejects it by jumping beyond.
   private static func filter(_ addresses: Set<IPAddress>, withClients: Bool) -> [UInt8] {
-    func operation(_ code: Int, yes: Int, no: Int) -> [UInt8] { [UInt8(code), UInt8(yes)] + bytes(of: UInt16(no)) }
-    var program: [UInt8] = operation(INET_DIAG_BC_JMP, yes: 4, no: 8)
-    for address in addresses {
+    let conditions: [[UInt8]] = addresses.map { (address: IPAddress) -> [UInt8] in
       // struct inet_diag_hostcond: family, prefix length, padding, any port.
       let family = UInt8(address.family == .v4 ? AF_INET : AF_INET6)
-      let condition: [UInt8] = [family, UInt8(address.width), 0, 0] + bytes(of: Int32(-1)) + address.bytes
+      return [family, UInt8(address.width), 0, 0] + bytes(of: Int32(-1)) + address.bytes
+    }
+    return filter(anyOf: conditions, withClients: withClients)
+  }
+
+  /// A program (`struct inet_diag_bc_op`) that accepts a socket by jumping to its end, and rejects it by jumping beyond.
+  static func filter(anyOf conditions: [[UInt8]], withClients: Bool) -> [UInt8] {
+    func operation(_ code: Int, yes: Int, no: Int) -> [UInt8] { [UInt8(code), UInt8(yes)] + bytes(of: UInt16(no)) }
+    var program: [UInt8] = operation(INET_DIAG_BC_JMP, yes: 4, no: 8)
+    for condition in conditions {
       for code in withClients ? [INET_DIAG_BC_S_COND, INET_DIAG_BC_D_COND] : [INET_DIAG_BC_S_COND] {
         let test: [UInt8] = operation(code, yes: condition.count + 4, no: condition.count + 8) + condition
         program = test + operation(INET_DIAG_BC_JMP, yes: 4, no: program.count + 4) + program
@@ -123,9 +129,9 @@ package struct SocketTable: ~Copyable {
     return attribute(INET_DIAG_REQ_BYTECODE, program)
   }
 
-  private typealias Words = (UInt32, UInt32, UInt32, UInt32)
+  typealias Words = (UInt32, UInt32, UInt32, UInt32)
 
-  private static func address(_ words: Words, isV4: Bool) -> IPAddress {
+  static func address(_ words: Words, isV4: Bool) -> IPAddress {
     if isV4 { return IPAddress(v4: UInt32(bigEndian: words.0)) }
     return IPAddress(v6: withUnsafeBytes(of: words) { UInt128(bigEndian: $0.loadUnaligned(as: UInt128.self)) }).unmapped
   }

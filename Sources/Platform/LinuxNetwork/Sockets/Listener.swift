@@ -58,7 +58,7 @@ package struct Listener: Hashable, Sendable {
   }
 
   /// Reads a `struct inet_diag_msg`.
-  private init?(_ message: NetlinkMessage, port: UInt16?) {
+  init?(_ message: NetlinkMessage, port: UInt16?) {
     guard let family = message.payload.read(UInt8.self, at: 0),
       let number = message.payload.read(UInt16.self, at: 4).map(UInt16.init(bigEndian:)), port ?? number == number
     else { return nil }

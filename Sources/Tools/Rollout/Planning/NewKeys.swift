@@ -22,6 +22,7 @@ enum NewKeys {
     Key(name: "debounce (of this kind of probe)", since: Version(0, 4, 0)) { tree in
       probes(of: tree).contains { $0["debounce"] != nil && $0["process"] == nil && $0["interface"] == nil }
     },
+    Key(name: "when-full", since: Version(0, 5, 0)) { tree in probes(of: tree).contains { $0["when-full"] != nil } },
   ]
 
   private static func probes(of tree: ConfigurationTree) -> [ConfigurationTree] {

@@ -104,6 +104,7 @@ groups:
         fall: 5
         hold-down: 3s
         hold-down-max: 2m
+        when-full: keep
       local: { http: "http://127.0.0.1/", socket: /run/web.sock, on-failure: ignore }
       grpc: { grpc: 127.0.0.1:50051, service: shop, host: shop.example.org, tls: true, verify: false }
       redis: { redis: 127.0.0.1:6379, password-file: /etc/baton/password, user: baton, role: master }
