@@ -224,7 +224,7 @@ extension ConfigurationReport.Group {
     } else if mayFailEverywhere {
       lines.append(
         settings.whenAllFail == .keep
-          ? "  all fail  if the service is unhealthy on every live node, the master keeps the group"
+          ? "  all fail  if the master hears other nodes and all are unhealthy too, the VIPs stay up"
           : "  all fail  if the service is unhealthy on every live node, the VIPs go down (when-all-fail: drop)"
       )
     }

@@ -97,7 +97,7 @@ func `a probe's failure has the effect that its weight allows`(
         probe     port: TCP 127.0.0.1:5432, every 500 ms
                   fails within 1.6 s on errors, within 2.1 s on timeouts
                   then the group moves from alpha to beta
-        all fail  if the service is unhealthy on every live node, the master keeps the group
+        all fail  if the master hears other nodes and all are unhealthy too, the VIPs stay up
       """
   )
 }

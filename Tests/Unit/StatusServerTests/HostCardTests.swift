@@ -26,6 +26,26 @@ struct HostCardTests {
     #expect(text.contains("class=\"host bad\"") && text.contains("✗ http: timeout") && !text.contains("standby"))
   }
 
+  @Test func `a full service gets no check mark`() {
+    var status = Sample.status()
+    var probe = ProbeReport(
+      name: "http",
+      kind: "http",
+      target: "",
+      verdict: .passing,
+      lastOutcome: "connection reset",
+      latencyMicroseconds: nil,
+      consequence: "ineligible",
+      since: nil
+    )
+    probe.full = true
+    status.groups[0].probes = [probe]
+    let text = HostCard(status.nodes[0], in: status, findings: status.findings).html.text
+    #expect(text.contains("class=\"host warning\""))
+    #expect(text.contains("http: full"))
+    #expect(!text.contains("✓"))
+  }
+
   @Test func `a node that is not heard has no probes that pass`() {
     #expect(!beta { $0.groups[0].nodes[1].state = nil }.contains("http"))
   }

@@ -212,6 +212,15 @@ groups:
           summary: "the guardian (watchdog process) is not running on {{ $labels.instance }}"
           description: "If the agent there dies, its VIPs stay until their lifetime expires. Run: baton events --kind guardian"
 
+      # A service at its limit lets some attempts in, so the metric need not stay at 1.
+      - alert: BatonServiceFull
+        expr: avg_over_time(baton_probe_full[5m]) > 0.2
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "the service of {{ $labels.group }} on {{ $labels.instance }} is full"
+          description: "It turns new clients away, so raise its connection limit. Run there: baton status {{ $labels.group }}"
+
       - alert: BatonProbeWarning
         expr: baton_probe_warning == 1
         for: 1h

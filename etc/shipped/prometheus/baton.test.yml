@@ -399,3 +399,19 @@ tests:
             exp_annotations:
               summary: "the move of group db of shop to gamma waits for the operator"
               description: "It has no master, or an unfit one. To move it, run: baton handover db --to gamma"
+
+  - name: a service that is full time and again, but not one that was full once
+    interval: 30s
+    input_series:
+      - { series: 'baton_probe_full{cluster="shop",group="web",instance="alpha",probe="http"}', values: "0x10 1 0 1 1 0 1 0 1 0x20" }
+      - { series: 'baton_probe_full{cluster="shop",group="mail",instance="alpha",probe="smtp"}', values: "0x10 1 0x27" }
+    alert_rule_test:
+      - { eval_time: 6m, alertname: BatonServiceFull }
+      - eval_time: 9m
+        alertname: BatonServiceFull
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: shop, group: web, instance: alpha, probe: http }
+            exp_annotations:
+              summary: "the service of web on alpha is full"
+              description: "It turns new clients away, so raise its connection limit. Run there: baton status web"
+      - { eval_time: 15m, alertname: BatonServiceFull }

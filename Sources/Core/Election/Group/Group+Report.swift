@@ -127,6 +127,7 @@ extension Group {
       excuses: probes.excuses(isMaster: isMaster, context).merging(
         primary.fullProbes.map { ($0, Excuse(.fullDatabase)) }
       ) { $1 },
+      fullProbes: primary.fullProbes.union(settings.probes.map(\.name).filter(probes.full.contains)),
       patterns: probes.following.patterns,
       votes: quorum(context).map { VoteStatus(voting, peers, $0, context) },
       records: records(context)

@@ -57,6 +57,8 @@ package struct GroupStatus: Sendable {
   package let health: GroupHealth
   /// Why the latest failures of some probes do not move the group, by the name of the probe.
   package let excuses: [String: Excuse]
+  /// The probes that find their service full, whether or not that excuses them.
+  package let fullProbes: Set<String>
   /// The failures that follow the VIP.
   package let patterns: [FailurePattern]
   /// The state of the quorum votes. Nil if the group needs no quorum.

@@ -65,7 +65,7 @@ extension Snapshot {
     report.primaries = group.primaries?.primaries.map { settings.nodes[$0].name }
     report.primaryConflict = group.primaries?.isCritical
     report.warnings += accounts.compactMap { $0.promotionWarning(in: group) }
-    return report
+    return ExcuseAccount(group: group, snapshot: self).completing(report)
   }
 
   private func rideThrough(of group: GroupStatus) -> RideThroughReport? {
@@ -251,6 +251,7 @@ extension Snapshot {
       draining: drain(of: index, in: group)
     )
     report.standsByUnhealthy = record.map { $0.state == .fault && $0.keeping?.isEntitled == true }
+    report.excusesFailure = record?.isRestarting
     report.failbackDampedSeconds = record.flatMap { $0.dampedSeconds > 0 ? Int($0.dampedSeconds) : nil }
     return report
   }

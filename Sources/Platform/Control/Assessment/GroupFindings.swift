@@ -14,6 +14,7 @@ extension GroupReport {
     }
     for note in handoverOnly?.notes ?? [] { list.add(.warning, "\(note): \(Self.sameFile)") }
     list.add(.exposed, failoverProblem, isForecast: true)
+    list += excuseFindings(on: node)
     list += serviceWarnings + nodes.flatMap { memberFindings($0, isHere: $0.node == node) }
     if Set(nodes.compactMap(\.eligible)) == [false], manualStandbys.isEmpty {
       let result: String? = servers.first.map {
@@ -23,8 +24,9 @@ extension GroupReport {
     }
     for warning in warnings + (votes?.gaps ?? []) { list.add(.warning, warning) }
     if state == .fault, otherRole(of: node) == nil {
-      let probe: ProbeReport? = probes.first { $0.verdict == .failing && $0.consequence == "ineligible" }
-      let cause: String? = probe.map { "probe \($0.name) fails\($0.lastOutcome.map { ": \($0)" } ?? "")" }
+      let failing: [ProbeReport] = probes.filter { $0.verdict == .failing && $0.consequence == "ineligible" }
+      let probe: ProbeReport? = failing.first { $0.excuse?.cause != .shared } ?? failing.first
+      let cause: String? = probe.map { "probe \($0.name) fails\($0.lastFailure.map { ": \($0)" } ?? "")" }
       list.add(.warning, "\(node) is in fault state: \(cause ?? reason)", isFault: true)
     }
     for probe in probes { list.add(.warning, probe.warning.map { "probe \(probe.name): \($0)" }) }

@@ -55,9 +55,13 @@ extension GroupReport {
     return lasting ?? nodes.filter { $0.failbackHeld == true }.map { note($0.node) }
   }
 
-  /// That a node has lost the group too often to get it back yet, and how to end that.
+  /// That a node does not get the group back yet because of repeated failures, and how to end that.
   package var dampingNotes: [String] {
-    nodes.compactMap { node in
+    nodes.compactMap { (node: GroupNodeReport) -> String? in
+      if let wait = patternWait, electedMaster != nil, node.failbackHeld != true, wouldFailBack(to: node.node) {
+        let advice: String = handoverAdvice(to: node.node, "moves it now")
+        return "failback to \(node.node) waits \(wait), since a failure has followed the VIP; \(advice)"
+      }
       guard let seconds = node.failbackDampedSeconds else { return nil }
       let wait: String = "\(seconds) s more, since it has lost \(name) repeatedly"
       if isAnycast { return "\(node.node) waits \(wait)" }
@@ -157,14 +161,15 @@ extension StatusReport {
   package func headline(of group: GroupReport) -> String {
     let span: String = (time - group.since).readable
     if group.isAnycast { return "\(group.name) (anycast): \(group.servedText); \(localState(in: group, for: span))." }
-    let hiccup: String = group.rideThroughNotes.map { "; \($0)" }.joined()
+    let excuses: [String] = group.excuseFindings(on: node).map(\.text).uniqued()
+    let notes: String = (group.rideThroughNotes + excuses).map { "; \($0)" }.joined()
     if group.master == node {
-      return "\(node) has been master of \(group.name) for \(span): \(group.reason)\(hiccup)."
+      return "\(node) has been master of \(group.name) for \(span): \(group.reason)\(notes)."
     }
     let master: String = group.master.map { "\($0) is master of \(group.name)" } ?? "\(group.name) has no known master"
     let move: String = group.pendingMove.map { "; \($0.note(group: group.name))" } ?? ""
     let lists: String = (group.handoverOnly?.notes ?? []).map { "; \($0)" }.joined()
-    return "\(master); \(localState(in: group, for: span))\(lists)\(move)\(hiccup)."
+    return "\(master); \(localState(in: group, for: span))\(lists)\(move)\(notes)."
   }
 }
 

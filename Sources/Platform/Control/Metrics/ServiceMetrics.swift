@@ -21,6 +21,12 @@ extension Metrics {
       labels: ["group", "probe"]
     ) { $0.probes { $0.warning == nil ? 0 : 1 } },
     Definition(
+      "baton_probe_full",
+      .gauge,
+      "Whether the service turns the probe away because it is full.",
+      labels: ["group", "probe"]
+    ) { $0.probes { $0.full == true ? 1 : 0 } },
+    Definition(
       "baton_probe_attempts_total",
       .counter,
       "Completed attempts of the probe.",

@@ -93,6 +93,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var drainMilliseconds: Int64? = nil
   /// Nil without one, and where the master cannot carry one: with VRRP, and before 0.4.0.
   @Nullable package var manualHandover: ManualHandover? = nil
+  /// The failures that follow the VIP; nil from a daemon before 0.5.0.
+  @Nullable package var failurePatterns: [FailurePatternReport]? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.
@@ -204,6 +206,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var failbackDampedSeconds: Int? = nil
   /// Whether it would take the group although all nodes are unhealthy; nil when it is not heard.
   @Nullable package var standsByUnhealthy: Bool? = nil
+  /// Whether a hook's grace or `debounce` excuses a failure there; nil when it is not heard.
+  @Nullable package var excusesFailure: Bool? = nil
   /// The connections that it still serves as former master; nil when it does not drain.
   @Nullable package var draining: DrainingReport?
   /// What it has reset in the last seconds despite `drain`; nil when there is nothing.
@@ -338,6 +342,10 @@ package struct ProbeReport: Codable, Hashable, Sendable {
   @Nullable package var warning: String?
   /// What the other nodes find; nil where they do not ask.
   @Nullable package var peers: ProbePeersReport?
+  /// Why its latest failure does not move the group; nil if no failure is being excused.
+  @Nullable package var excuse: ExcuseReport? = nil
+  /// Whether the service turns the probe away because it is full; nil from a daemon before 0.5.0.
+  @Nullable package var full: Bool? = nil
 
   package init(
     name: String,

@@ -54,7 +54,8 @@ struct GroupsPart {
   private func details(_ group: GroupReport) -> HTML {
     let nodes = group.nodes.map { node -> HTML in
       let priority = node.effectivePriority.map { $0 == node.priority ? "\($0)" : "\($0) of \(node.priority)" }
-      let failing = node.probes.filter { $0.outcome != "passed" }.map { "\($0.name): \($0.outcome)" }
+      let outcomes: [PeerProbeReport] = group.outcomes(of: node, on: status.node)
+      let failing = outcomes.filter { $0.outcome != "passed" }.map { "\($0.name): \($0.outcome)" }
       return """
         <tr><th scope="row">\(node.node)</th><td>\(node.state.map { group.word(for: $0, of: node.node) } ?? "unreachable")</td>\
         <td>\(priority ?? "\(node.priority)")</td>\

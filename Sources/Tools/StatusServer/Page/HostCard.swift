@@ -24,7 +24,7 @@ struct HostCard {
     let faulted: [String] = parts.filter {
       $0.member.state == .fault && $0.member.otherRole == nil && !node.maintenance
     }.map(\.group.name)
-    let isHealthy: Bool = node.state == .alive && notes.isEmpty && !probes.contains { $0.tone == "bad" }
+    let isHealthy: Bool = node.state == .alive && notes.isEmpty && !probes.contains(where: Self.isFailing)
     let tone: String = node.state == .dead || !faulted.isEmpty ? "bad" : isHealthy ? "good" : "warning"
     let held: [String] = status.groups.filter { $0.electedMaster == node.name }.map(\.name)
     let served: [String] = parts.filter { $0.group.isAnycast && $0.member.state == .master }.map(\.group.name)
@@ -64,19 +64,24 @@ struct HostCard {
     parts.filter { $0.member.state != nil }.flatMap { group, member in
       member.probes.map { probe -> (text: String, tone: String) in
         let name: String = parts.count > 1 ? "\(group.name)/\(probe.name)" : probe.name
+        let own: ProbeReport? = node.isHere ? group.probes.first { $0.name == probe.name } : nil
+        if let caveat = own?.caveat { return ("\(name): \(caveat)", "warning") }
         guard probe.outcome != "passed" else { return (name, "good") }
         if let role = member.otherRole, probe.outcome == "wrong role" { return ("\(name): \(role)", "good") }
         guard probe.outcome != "unknown" else { return ("\(name): no result", "stale") }
-        let own: String? = node.isHere ? group.probes.first { $0.name == probe.name }?.lastOutcome : nil
-        return ("\(name): \(own ?? probe.outcome)", "bad")
+        return ("\(name): \(own?.lastFailure ?? probe.outcome)", "bad")
       }
     }
+  }
+
+  private static func isFailing(_ probe: (text: String, tone: String)) -> Bool {
+    ["bad", "warning"].contains(probe.tone)
   }
 
   private var probeList: HTML {
     var shown: [(text: String, tone: String)] = probes
     if shown.count > Self.limit {
-      let (failing, passing) = (shown.filter { $0.tone == "bad" }, shown.count { $0.tone == "good" })
+      let (failing, passing) = (shown.filter(Self.isFailing), shown.count { $0.tone == "good" })
       let unknown: Int = shown.count - failing.count - passing
       shown = Self.shortened(failing.map(\.text)).map { ($0, "bad") }
       if unknown > 0 { shown.append(("\(counted(unknown, "probe")) without a result", "stale")) }

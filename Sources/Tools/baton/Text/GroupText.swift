@@ -15,7 +15,7 @@ func groupText(
     blocks.append(addressTable(group, on: report.node).lines(on: canvas))
   }
   if let provider = group.provider { blocks.append(providerTable(provider, at: report.time).lines(on: canvas)) }
-  blocks.append(standingTable(group, verbose: verbose).lines(on: canvas))
+  blocks.append(standingTable(group, on: report.node, verbose: verbose).lines(on: canvas))
   if group.usesBGP, report.bgp != nil { blocks.append(sessionTable(report, verbose: verbose).lines(on: canvas)) }
   if let votes = group.votes { blocks.append(voteTable(votes, in: report).lines(on: canvas)) }
   let probes = probeTable([group], at: report.time, namesGroup: false, verbose: true)
@@ -98,14 +98,14 @@ private func providerTable(_ provider: ProviderReport, at now: Timestamp) -> Tab
   return table
 }
 
-private func standingTable(_ group: GroupReport, verbose: Bool) -> Table {
+private func standingTable(_ group: GroupReport, on here: String, verbose: Bool) -> Table {
   var table = Table("NODE", "STATE", "PRIORITY", "ELIGIBLE", ">TERM", "PROBES")
   if !verbose {
     if group.isAnycast || group.nodes.allSatisfy({ $0.term ?? group.term == group.term }) { table.hide("TERM") }
     if group.nodes.allSatisfy(\.probes.isEmpty) { table.hide("PROBES") }
   }
   for node in group.nodes {
-    let failing = node.probes.filter { $0.outcome != "passed" }
+    let failing = group.outcomes(of: node, on: here).filter { $0.outcome != "passed" }
     let probes =
       node.probes.isEmpty
       ? Cell.none

@@ -12,12 +12,13 @@ func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
         Cell(probe.name, .title),
         Cell(group.name),
         Cell(probe.kind),
-        verdictCell(probe.verdict),
+        verdictCell(of: probe),
         tookCell(history),
         Cell("\(history.failures) of \(history.attempts)", history.failures == 0 ? .plain : .warning),
         Cell(sparkline(history)),
         probe.lastOutcome.map { Cell($0, $0 == "passed" ? .plain : .bad) } ?? .none
       )
+      if let excuse = probe.excuseText(on: report.node) { table.note("↳ \(excuse)", .warning) }
       if let warning = probe.warning { table.note("↳ \(warning)", .warning) }
       addNotes(on: probe, at: report.time, to: &table)
     }

@@ -224,7 +224,7 @@ func probeTable(_ groups: [GroupReport], at time: Timestamp, namesGroup: Bool, v
     "FOR",
     "TARGET"
   )
-  if !verbose, groups.allSatisfy({ $0.probes.allSatisfy { $0.verdict == .passing && $0.lastOutcome == "passed" } }) {
+  if !verbose, groups.allSatisfy({ $0.probes.allSatisfy { $0.verdict == .passing && $0.caveat == nil } }) {
     table.hide("RESULT", "LATENCY", "ON FAILURE")
   }
   for group in groups {
@@ -232,7 +232,7 @@ func probeTable(_ groups: [GroupReport], at time: Timestamp, namesGroup: Bool, v
       table.add(
         Cell(probe.name, .title),
         Cell(namesGroup ? group.name : probe.kind),
-        verdictCell(probe.verdict),
+        verdictCell(of: probe),
         probe.lastOutcome.map { Cell($0, $0 == "passed" ? .plain : .bad) } ?? .none,
         probe.latencyMicroseconds.map { Cell(Duration.microseconds($0).readable) } ?? .none,
         Cell(probe.consequence),
@@ -256,6 +256,10 @@ func addNotes(on probe: ProbeReport, at time: Timestamp, to table: inout Table) 
   let belief = peers.verdict == probe.verdict ? [] : [counts]
   let isHealthy = peers.verdict == .passing && belief.isEmpty && peers.found.allSatisfy { $0.outcome == "passed" }
   table.note("↳ " + (found + belief).joined(separator: ", "), isHealthy ? .faint : .warning)
+}
+
+func verdictCell(of probe: ProbeReport) -> Cell {
+  probe.caveat.map { Cell($0, .warning) } ?? verdictCell(probe.verdict)
 }
 
 func verdictCell(_ verdict: ProbeReport.Verdict) -> Cell {

@@ -15,7 +15,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   var stale = StaleProbes()
   var shared = SharedFailures()
   var following = FollowingFailures()
-  private var full = FullServices()
+  private(set) var full = FullServices()
 
   /// - Parameter peers: The names of the other nodes that take part in the group.
   init(_ settings: GroupSettings, peers: [String]) {

@@ -1,0 +1,46 @@
+// Adds to a group's report why its failing probes do not move it.
+
+import Base
+import Control
+import Election
+
+struct ExcuseAccount {
+  let group: GroupStatus
+  let snapshot: Snapshot
+
+  func completing(_ report: GroupReport) -> GroupReport {
+    var report: GroupReport = report
+    report.probes = report.probes.map(completing(probe:))
+    report.failurePatterns = group.patterns.map {
+      FailurePatternReport(probe: $0.probe, masters: $0.masters, clearsAt: $0.clearsAt.map(snapshot.wallClock))
+    }
+    return report
+  }
+
+  private func completing(probe: ProbeReport) -> ProbeReport {
+    var probe: ProbeReport = probe
+    probe.full = group.fullProbes.contains(probe.name)
+    guard let excuse = group.excuses[probe.name] else { return probe }
+    probe.excuse = ExcuseReport(Self.cause(of: excuse), until: excuse.until.map(snapshot.wallClock))
+    // The election has counted a pass in place of this answer.
+    if excuse.cause == .fullDatabase {
+      probe.lastOutcome = "too many connections"
+      probe.latencyMicroseconds = nil
+    }
+    return probe
+  }
+
+  private static func cause(of excuse: Excuse) -> ExcuseReport.Cause {
+    switch excuse.cause {
+    case .stall: .stall
+    case .hook: .hook
+    case .debounce: .debounce
+    case .full: .full
+    case .fullDatabase: .fullDatabase
+    case .notRun: .notRun
+    case .recheck: .recheck
+    case .followsVIP: .followsVIP
+    case .shared: .shared
+    }
+  }
+}

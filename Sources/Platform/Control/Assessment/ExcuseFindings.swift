@@ -1,0 +1,83 @@
+// Findings about probes that fail without moving the group: why, and for how long.
+
+extension ProbeReport {
+  /// The result of the last attempt, unless it passed. Only an attempt that has passed has a latency.
+  package var lastFailure: String? { latencyMicroseconds == nil ? lastOutcome : nil }
+
+  /// The word to show in place of `passing` while attempts fail; nil if the verdict needs no such caveat.
+  package var caveat: String? {
+    guard verdict == .passing else { return nil }
+    if full == true { return "full" }
+    if excuse != nil { return "excused" }
+    return lastFailure == nil ? nil : "suspect"
+  }
+
+  /// Says why the probe's failure does not move the group, and until when; nil without an excuse.
+  package func excuseText(on node: String) -> String? {
+    guard let excuse else { return nil }
+    let failure: String = "probe \(name) fails on \(node)" + (lastFailure.map { " (\($0))" } ?? "")
+    let end: String = excuse.until.map { " until \($0.timeOfDay) at the latest" } ?? ""
+    return switch excuse.cause {
+    case .stall: "\(failure), which is excused once\(end), because the host stalled"
+    case .hook: "\(failure), which is excused\(end), because a hook may be restarting the service"
+    case .debounce: "\(failure), which its `debounce` excuses\(end)"
+    case .full: "probe \(name) is excused on \(node) as long as the full service serves the clients that it has"
+    case .fullDatabase: "\(failure), which is excused as long as the same server runs and all others are replicas"
+    case .notRun: "probe \(name) cannot run on \(node), so its last verdict stands\(end)"
+    case .recheck: "\(failure), and the move waits\(end) for fresh results"
+    case .followsVIP: "\(failure), and the move waits\(end), because the failure follows the VIP"
+    case .shared: "probe \(name) began to fail on all nodes together, so the other probes decide until it passes on one"
+    case .other: "\(failure), which is excused\(end)"
+    }
+  }
+}
+
+extension GroupReport {
+  /// The results of a node's probes. Heartbeats carry only verdicts, so the reporting node adds its caveats.
+  package func outcomes(of member: GroupNodeReport, on node: String) -> [PeerProbeReport] {
+    guard member.node == node else { return member.probes }
+    return member.probes.map { result in
+      let caveat: String? = probes.first { $0.name == result.name }?.caveat
+      return PeerProbeReport(name: result.name, outcome: caveat ?? result.outcome)
+    }
+  }
+
+  /// - Parameter node: The reporting node.
+  func excuseFindings(on node: String) -> [Finding] {
+    var list: [Finding] = []
+    for probe in probes {
+      if probe.full == true {
+        let text: String = "the service on \(node) is full and turns new clients away; raise its connection limit"
+        list.add(.warning, text, labels: [node: "service is full"])
+      }
+      if probe.consequence != "ignore" { list.add(.warning, probe.excuseText(on: node)) }
+    }
+    for member in nodes where member.node != node && member.excusesFailure == true {
+      let text: String = "a probe fails on \(member.node), which is excused; `baton status` there says why"
+      list.add(.warning, text, labels: [member.node: "a failure is excused"])
+    }
+    for pattern in failurePatterns ?? [] {
+      let text: String =
+        "the failure of probe \(pattern.probe) has followed the VIP to \(pattern.masters) masters in a row, "
+        + "so moves for it wait; the likely cause is the clients' load, or a hook that restarts the service"
+      list.add(pattern.clearsAt == nil ? .warning : .notice, text)
+    }
+    return list
+  }
+
+  /// How long the failures that follow the VIP hold a failback; nil if there are none.
+  var patternWait: String? {
+    guard let patterns = failurePatterns, !patterns.isEmpty else { return nil }
+    let ends: [Timestamp] = patterns.compactMap(\.clearsAt)
+    guard ends.count == patterns.count, let end = ends.max() else { return "for five healthy minutes" }
+    return "until \(end.timeOfDay)"
+  }
+}
+
+extension Timestamp {
+  /// `03:04:05 UTC`, rounded up. Without the milliseconds, a finding stays the same from one status to the next.
+  fileprivate var timeOfDay: String {
+    let text: String = Timestamp(milliseconds: milliseconds + 999).description
+    return "\(text.dropFirst("2026-01-02T".count).prefix("03:04:05".count)) UTC"
+  }
+}
