@@ -60,14 +60,24 @@ package struct OutageLedger {
   /// - Parameter node: The name of this node.
   package init(node: String, at now: Instant) { (self.node, started) = (node, now) }
 
-  /// Takes an attempt of a probe of the service here.
-  package mutating func note(_ outcome: ProbeOutcome, of probe: ProbeName, at now: Instant) {
+  /// Takes an attempt of a probe of the service here. A full service serves the clients that it has, so it is not down.
+  ///
+  /// - Returns: Whether the group needs a `review`, because an outage may have begun or ended without a new verdict.
+  package mutating func note(_ result: ProbeResult, of probe: ProbeName, at now: Instant) -> Bool {
+    let outcome: ProbeOutcome = result.outcome
+    guard outcome.isEvidence else { return false }
+    if result.isFull || outcome.isTooManyConnections {
+      recoveries[probe] = recoveries[probe] ?? now
+      return firstFailures.removeValue(forKey: probe) != nil
+    }
     if outcome.isSuccess {
       if !firstFailures.isEmpty, firstFailures.removeValue(forKey: probe) != nil { recoveries[probe] = now }
-    } else if outcome.isEvidence, firstFailures[probe] == nil {
+    } else if firstFailures[probe] == nil {
       let isTimeout: Bool = if case .timeout = outcome { true } else { false }
-      (firstFailures[probe], recoveries[probe]) = ((now, isTimeout), nil)
+      firstFailures[probe] = (now, isTimeout)
+      return recoveries.removeValue(forKey: probe) != nil
     }
+    return false
   }
 
   /// Takes what has happened to the node.

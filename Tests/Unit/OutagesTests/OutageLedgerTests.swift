@@ -41,9 +41,15 @@ struct OutageLedgerTests {
       ledger.note(event, at: now, isServedElsewhere: { _ in isShared }, health: { _ in health })
     }
 
-    mutating func attempt(_ outcome: ProbeOutcome, at time: Int64) {
-      ledger.note(outcome, of: ProbeName(group: "web", probe: "app"), at: Instant(nanoseconds: time * 1_000_000))
-      guard health.record(ProbeResult(outcome: outcome), at: 0, now: .milliseconds(time)) != nil else { return }
+    mutating func attempt(_ outcome: ProbeOutcome, isFull: Bool = false, at time: Int64) {
+      var result = ProbeResult(outcome: outcome)
+      result.isFull = isFull
+      let now = Instant(nanoseconds: time * 1_000_000)
+      let former = isShared ? nil : health
+      if ledger.note(result, of: ProbeName(group: "web", probe: "app"), at: now) {
+        ledger.review("web", { _ in former }, at: now)
+      }
+      guard health.record(result, at: 0, now: .milliseconds(time)) != nil else { return }
       note(.probeChanged(group: "web", probe: "app", of: nil, isPassing: outcome.isSuccess, detail: ""), at: time)
     }
 
@@ -56,6 +62,28 @@ struct OutageLedgerTests {
     }
 
     mutating func seeBeta(at time: Int64) { note(.masterSeen(group: "web", node: "beta", term: 2), at: time) }
+  }
+
+  @Test(arguments: ProbeSpecification.WhenFull.allCases)
+  func `a service that was full for an hour is down only from its crash`(whenFull: ProbeSpecification.WhenFull) {
+    var stage = Stage()
+    var probe = stage.health.probes[0].specification
+    probe.whenFull = whenFull
+    stage.health.reconfigure([probe])
+    stage.take(at: 0)
+    stage.attempt(.reset, at: 1_000)
+    for second in Int64(2)..<3_600 { stage.attempt(.reset, isFull: true, at: second * 1_000) }
+    #expect(stage.found.isEmpty)
+    for second in Int64(3_600)..<3_603 { stage.attempt(.refused, at: second * 1_000) }
+    #expect(stage.found == [[3_600_000, -1]])
+  }
+
+  @Test func `an outage ends when the service is seen to serve its clients`() {
+    var stage = Stage()
+    stage.take(at: 0)
+    for second in Int64(1)...3 { stage.attempt(.refused, at: second * 1_000) }
+    stage.attempt(.reset, isFull: true, at: 4_000)
+    #expect(stage.found == [[1_000, -1], [1_000, 3_000]])
   }
 
   @Test(
