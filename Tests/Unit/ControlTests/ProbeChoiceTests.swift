@@ -15,7 +15,7 @@ extension ServiceTrial.Reply {
 @Suite struct ProbeChoiceTests {
   private typealias Server = (ServiceTrial) -> ServiceTrial.Reply
   private static let head: String = #"http: "http://127.0.0.1:81/", method: HEAD"#
-  private static let invalid: String = #"tcp: "127.0.0.1:81", send: 'baton\r\n\r\n', expect: 'HTTP/1.'"#
+  private static let invalid: String = #"tcp: "127.0.0.1:81", send: 'baton-health-probe\r\n\r\n', expect: 'HTTP/1.'"#
   private let vip = "192.0.2.10"
   private let own = "192.0.2.11"
 
@@ -50,7 +50,7 @@ extension ServiceTrial.Reply {
   }
 
   private static let pages: [(String, String?, String, Bool)] = [
-    ("nginx", "HTTP/1.1 200 OK\r\n\r\n", head + " }", false),
+    ("nginx", "HTTP/1.1 200 OK\r\n\r\n", head + ", when-full: keep }", false),
     ("apache2", "HTTP/1.1 403 Forbidden\r\n\r\n", head + ", expect-status: 200-499", false),
     ("nginx", "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n", head + ", fast-interval: 100ms", true),
     ("nginx", "HTTP/1.1 400 Bad Request\r\n\r\n", invalid, true),
@@ -68,6 +68,24 @@ extension ServiceTrial.Reply {
     #expect(chosen.text.contains("\(chosen.probe.name): { \(keys)"))
     #expect(chosen.probe.process == (watchesProcess ? program : nil))
     #expect(chosen.verdict == .passes)
+  }
+
+  @Test func `only web servers and proxies that are asked on loopback may be full`() throws {
+    let key = "when-full: keep"
+    #expect(try choose([service("haproxy")], server: web(nil)).text.contains(key))
+    #expect(try choose([], probe: "https://127.0.0.1/up").text.contains(key))
+    #expect(try !choose([], probe: "http://198.51.100.7/up").text.contains(key))
+    #expect(try !choose([service("haproxy", at: vip)]).text.contains(key))
+    #expect(try !choose([service("gunicorn")]).text.contains(key))
+  }
+
+  @Test func `the request is long enough for Traefik, and a shorter one gets a warning`() throws {
+    let chosen = try choose([service("traefik")]) { .saying($0.request.count < 14 ? nil : "HTTP/1.1 400 No\r\n") }
+    #expect(chosen.text.contains(Self.invalid))
+    #expect(chosen.probe.preparation.contains { $0.contains("exempt 127.0.0.1") })
+    let former = chosen.text.replacing("baton-health-probe", with: "baton")
+    let warnings = try NodeConfiguration.parse(text: former, fileName: "/x/baton.yaml", hostName: "alpha").warnings
+    #expect(warnings.map { $0.description.contains("sends 9 bytes") } == [true])
   }
 
   @Test func `a page from a backend is not asked for`() throws {

@@ -20,6 +20,7 @@ struct Advice {
     adviseOnNodes()
     diagnostics.releaseHeldWarnings()
     for group in draft.groups { TargetAdvice(group: group, nodes: draft.nodes, diagnostics: diagnostics).give() }
+    for probe in draft.groups.flatMap(\.probes) { RequestAdvice.give(on: probe, to: diagnostics) }
     adviseOnMajority()
     for (group, values) in zip(draft.groups, settings.groups) where values.supports(.preemption) {
       let ranking = values.ranking(of: settings.nodes)

@@ -76,6 +76,12 @@ struct ProbeChoice {
       }
       var probe: FirstConfiguration.Probe = polled(question.key, "\(endpoint)", question.options)
       probe.remark = question.remark
+      if !socket.isUDP {
+        probe.preparation = [
+          "The probe sends an invalid request each second, which \(service.name) counts as a client's error.",
+          "If a rate limit or fail2ban acts on such errors, exempt \(address).",
+        ]
+      }
       if socket.port != service.port { probe.listener = listener }
       return probe
     }

@@ -9,10 +9,10 @@ struct ServiceQuestion: Sendable {
   let request: [UInt8]
   let accepts: @Sendable (_ answer: [UInt8]) -> Bool
 
-  /// nginx and Apache answer this on their TLS ports too.
+  /// nginx and Apache answer this on their TLS ports too. Traefik would wait for the rest of a request below 14 bytes.
   static let http = ServiceQuestion(
     "tcp",
-    send: "baton\r\n\r\n",
+    send: "baton-health-probe\r\n\r\n",
     expect: "HTTP/1.",
     remark: "The server rejects this request itself, so its backends do not affect the result."
   )
