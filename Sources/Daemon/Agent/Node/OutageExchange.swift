@@ -47,15 +47,8 @@ final class OutageExchange {
   func note(_ results: [ProbeRunner.Finished], for driver: NodeDriver) {
     let now: Instant = BootClock.now
     for (key, result) in results where key.node == nil {
-      // A full service serves its clients, so an outage that follows has not begun yet.
-      var outcome: ProbeOutcome = result.outcome
-      if result.isFull, let health = driver.health(of: WireID(name: key.group)),
-        let index = health.index(of: key.probe),
-        result.isExcusedAsFull(by: health.probes[index].specification)
-      {
-        outcome = .passed(.zero)
-      }
-      ledger.note(outcome, of: ProbeName(group: key.group, probe: key.probe), at: now)
+      let probe = ProbeName(group: key.group, probe: key.probe)
+      if ledger.note(result, of: probe, at: now) { review([key.group], for: driver) }
     }
   }
 

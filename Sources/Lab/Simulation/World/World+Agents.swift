@@ -134,8 +134,12 @@ extension World {
     // However quick, no two inputs are handled at one instant of the host's clock.
     let time = max(hosts[host].clock.time(at: now), agent.lastTime + .nanoseconds(1))
     agent.lastTime = time
-    if case .probe(let group, let probe, nil, let result) = input {
-      agent.outages.note(result.outcome, of: ProbeName(group: name(of: group), probe: probe), at: time)
+    if case .probe(let group, let probe, nil, let result) = input,
+      agent.outages.note(result, of: ProbeName(group: name(of: group), probe: probe), at: time)
+    {
+      let health: GroupHealth? = agent.node.index(of: group).map { agent.node.groups[$0].health }
+      agent.outages.review(name(of: group), { _ in health }, at: time)
+      collectOutages(of: host)
     }
     agent.leaseEnds = agent.node.lease.isRunning ? agent.node.lease.ends : nil
     let effects = agent.node.handle(input, at: time, using: &hosts[host].nodeDice)
