@@ -79,4 +79,6 @@ enum BlockType: UInt8, CaseIterable {
   case standIns = 58
   /// How many of its BGP sessions the sender has.
   case sessions = 55
+  /// The sender's service is full.
+  case full = 59
 }

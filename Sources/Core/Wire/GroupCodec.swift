@@ -79,6 +79,7 @@ extension ByteWriter {
         writer.write(UInt8(keeping.isEntitled ? 1 : 0))
       }
     }
+    if record.isFull { writeBlock(BlockType.full.rawValue) { _ in } }
     if record.dampedSeconds > 0 { writeBlock(BlockType.damped.rawValue) { $0.write(record.dampedSeconds) } }
   }
 
@@ -223,7 +224,7 @@ extension ByteReader {
       return record.role != nil
     case .awaitsReturn: record.awaitsReturn = true
     case .awaitsCloud: record.awaitsCloud = true
-    case .recheck, .rechecked, .restarting, .keeping, .damped: return readHealth(type, into: &record)
+    case .recheck, .rechecked, .restarting, .keeping, .damped, .full: return readHealth(type, into: &record)
     case .resumes, .lasting, .servesOn, .fenced: return readIncumbency(type, into: &record)
     }
     return true
@@ -231,6 +232,7 @@ extension ByteReader {
 
   private mutating func readHealth(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
+    case .full: record.isFull = true
     case .restarting: record.isRestarting = true
     case .keeping:
       guard let term = read(UInt64.self), let flags = read(UInt8.self) else { return false }

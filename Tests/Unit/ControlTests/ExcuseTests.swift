@@ -62,6 +62,7 @@ import Testing
     #expect(Metrics.text(stats).contains(series + "0"))
     stats.status = refused(ExcuseReport(.full))
     stats.status.groups[0].probes[0].full = true
+    stats.status.groups[0].nodes[0].full = true
     #expect(Metrics.text(stats).contains(series + "1"))
     #expect(Headline(stats.status).title == "Degraded")
     #expect(statusText(stats.status, on: Canvas()).contains("the service on alpha is full"))
@@ -87,6 +88,9 @@ import Testing
     #expect(findings.count == 1)
     #expect(findings.first?.contains("followed the VIP to 3 masters") == true)
     #expect(findings.first?.contains("load, or a hook that restarts the service") == true)
+    status.groups[0].nodes[0].full = true
+    #expect(Headline(status).title == "Degraded")
+    #expect(Headline(status).findings.first?.text.hasPrefix("the service on alpha is full") == true)
   }
 
   @Test(arguments: [true, false])

@@ -349,3 +349,12 @@ func `a role reads back, and has the size that is planned for it`(history: RoleE
   #expect(try read(blocks(of: [record])) == [record])
   #expect(try blocks(of: [record]).count == record.encodedSize)
 }
+
+@Test func `a full service is an empty block`() throws {
+  var record = plainRecord()
+  record.isFull = true
+  let bytes: [UInt8] = block(1, plain + block(59, []))
+  #expect(try blocks(of: [record]) == bytes)
+  #expect(try read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+}

@@ -47,6 +47,7 @@ extension Group {
     if isMaster { record.lastingSince = handovers.lasting?.term }
     record.isFenced = isMaster && !needsLease && context.isGated
     record.failedHooks = HookSet().with(staleProbe: !probes.stale.isEmpty)
+    record.isFull = !probes.full.isEmpty || !primary.fullProbes.isEmpty
     record.isRestarting = probes.reprieves.isActive
     if ineligibility?.isOfProbe == true, mayKeep(context) { record.keeping = keeping }
     if damping.isActive, let end = dampedFailback(context) {

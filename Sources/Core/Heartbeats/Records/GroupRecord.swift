@@ -103,6 +103,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var rechecked: UInt32?
   /// Whether a probe fails on the sender, and a hook's grace or `debounce` keeps that from counting.
   package var isRestarting: Bool = false
+  /// Whether the sender's service is full. Only the status uses it.
+  package var isFull: Bool = false
   /// Nil unless the sender is unhealthy, and would hold the group if all other nodes were too.
   package var keeping: KeepingRecord?
   /// For how many more seconds the sender's failback is damped.

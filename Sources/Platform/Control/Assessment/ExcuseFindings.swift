@@ -45,13 +45,11 @@ extension GroupReport {
   /// - Parameter node: The reporting node.
   func excuseFindings(on node: String) -> [Finding] {
     var list: [Finding] = []
-    for probe in probes {
-      if probe.full == true {
-        let text: String = "the service on \(node) is full and turns new clients away; raise its connection limit"
-        list.add(.warning, text, labels: [node: "service is full"])
-      }
-      if probe.consequence != "ignore" { list.add(.warning, probe.excuseText(on: node)) }
+    for member in nodes where member.full == true {
+      let text: String = "the service on \(member.node) is full and turns new clients away; raise its connection limit"
+      list.add(.warning, text, labels: [member.node: "service is full"])
     }
+    for probe in probes where probe.consequence != "ignore" { list.add(.warning, probe.excuseText(on: node)) }
     for member in nodes where member.node != node && member.excusesFailure == true {
       let text: String = "a probe fails on \(member.node), which is excused; `baton status` there says why"
       list.add(.warning, text, labels: [member.node: "a failure is excused"])

@@ -43,8 +43,9 @@ extension GroupReport {
   }
 
   /// Whether the service fails wherever clients are sent. With VRRP, the master may be a router that is no node.
+  /// A full service still serves the clients that it has.
   var serviceFailsForClients: Bool {
     let serving: [GroupNodeReport] = nodes.filter { $0.state == .master }
-    return !serving.isEmpty && serving.allSatisfy { serviceFailure(on: $0) != nil }
+    return !serving.isEmpty && serving.allSatisfy { $0.full != true && serviceFailure(on: $0) != nil }
   }
 }

@@ -208,6 +208,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var standsByUnhealthy: Bool? = nil
   /// Whether a hook's grace or `debounce` excuses a failure there; nil when it is not heard.
   @Nullable package var excusesFailure: Bool? = nil
+  /// Whether its service is full; nil when it is not heard.
+  @Nullable package var full: Bool? = nil
   /// The connections that it still serves as former master; nil when it does not drain.
   @Nullable package var draining: DrainingReport?
   /// What it has reset in the last seconds despite `drain`; nil when there is nothing.
