@@ -75,7 +75,10 @@ final class Prober {
   }
 
   private func finish(after span: Duration, _ world: World) {
-    let result: ProbeResult = result(after: span, world)
+    var result: ProbeResult = result(after: span, world)
+    result.isFull =
+      load(world) != .normal && !specification.kind.asksRole
+      && world.hosts[place.host].service(of: place.group, at: world.now) == .well
     isAsking = false
     isConnected = specification.kind.noticesEnd && !isDead(world) && service(world) != .hung && load(world) == .normal
     schedule.note(isSuccess: result.outcome.isSuccess)

@@ -118,6 +118,8 @@ final class Agent {
 /// One service: how it is, and how it looks to other hosts that find something else, by their index.
 struct LocalService {
   var state = Command.Service.well
+  /// Since when it has been so.
+  var since: Int64 = 0
   var seen: [Int: Command.Service] = [:]
   /// What probes find while it flaps, and how many more of them find the same.
   var run = (isHealthy: true, rest: 0)
@@ -173,6 +175,7 @@ final class SimulatedHost {
   var terms: [WireID: UInt64] = [:]
   var masterTerms: [WireID: UInt64] = [:]
   var handovers: [WireID: LastingHandover] = [:]
+  var sharedFailures: [WireID: [String]] = [:]
   var incumbencies: [WireID: Incumbency] = [:]
   /// How often the agent has found that more frames have arrived.
   var frames: UInt64 = 0

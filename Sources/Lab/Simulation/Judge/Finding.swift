@@ -85,6 +85,8 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case masterLast = "master-last"
     // The situation.
     case allUnhealthy = "all-unhealthy"
+    /// The services failed at different times.
+    case inTurn = "in-turn"
     case someUnhealthy = "some-unhealthy"
     case handedOver = "handed-over"
     case onSecond = "on-second"
@@ -95,6 +97,7 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case thirdNode = "third-node"
     case secondPath = "second-path"
     case quorum, etcd, debounce, drain, weight, drop, role, bgp, timeout
+    case keepWhenFull = "keep-when-full"
     case noPreempt = "no-preempt"
     case preemptDelay = "preempt-delay"
     case noRideThrough = "no-ride-through"

@@ -16,6 +16,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
   case lateListener = "late-listener"
   case secondPath = "second-path"
   case twoProbes = "two-probes"
+  case keepWhenFull = "keep-when-full"
   case tcpProbe = "tcp-probe"
   case debounce, weight, drop, role, bgp
   case handoverOnly = "handover-only"
@@ -45,6 +46,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
     case .quickRestartHook, .slowRestartHook, .lateListener: plan.hasMasterHook = true
     case .secondPath: plan.paths = 2
     case .twoProbes: plan.hasSecondProbe = true
+    case .keepWhenFull: plan.keepsWhenFull = true
     case .tcpProbe: plan.defaultProbe = .tcp
     case .debounce: plan.debounce = .seconds(1)
     case .weight: plan.hasWeight = true

@@ -9,7 +9,9 @@ package enum Situation: String, Hashable, Sendable, CaseIterable {
   /// The operator has moved the group to the last node with a priority.
   case handedOver = "handed-over"
   case draining
+  /// The services have failed one long after the other, or all at once.
   case allUnhealthy = "all-unhealthy"
+  case failedTogether = "failed-together"
   case masterInMaintenance = "first-in-maintenance"
   case standbyInMaintenance = "second-in-maintenance"
   /// The master stalls, and a standby has just taken over.
@@ -56,6 +58,7 @@ package enum Situation: String, Hashable, Sendable, CaseIterable {
     case .allUnhealthy:
       // The master's service fails last, so that it has no reason to move.
       return plan.hasProbes ? members.dropFirst().map(fail) + [verdict, fail(members[0]), verdict] : nil
+    case .failedTogether: return plan.hasProbes ? members.map(fail) + [verdict] : nil
     case .masterInMaintenance: return [.maintenance(members[0], on: true, nil), .advance(rest)]
     case .standbyInMaintenance: return [.maintenance(members[1], on: true, nil), .advance(rest)]
     case .firstOff: return plan.followsPrimary || !plan.manual.isEmpty ? nil : shutDown(members[0])

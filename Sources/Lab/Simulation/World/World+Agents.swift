@@ -26,6 +26,7 @@ extension World {
     )
     (memory.roles, memory.handoverOnly) = (hosts[host].roles, hosts[host].manual)
     (memory.masterTerms, memory.handovers) = (hosts[host].masterTerms, hosts[host].handovers)
+    memory.sharedFailures = hosts[host].sharedFailures
     memory.incumbencies = hosts[host].incumbencies
     memory.wasKilled = exchange(&hosts[host].kernel.gate.isInstalled, with: plan.hasGate)
     let node = Node(

@@ -97,7 +97,7 @@ extension World {
       if let asker {
         hosts[host].services[group][probe].seen[asker] = service
       } else {
-        hosts[host].services[group][probe] = LocalService(state: service)
+        hosts[host].services[group][probe] = LocalService(state: service, since: now)
       }
       checks.allUnhealthy.serviceChanged(self)
       servicesChanged(on: host)

@@ -120,7 +120,7 @@ extension World {
       checks.promises.answered(request, self)
       judge.operators.answered(request, answer)
     case .keepHandoverOnly, .keepRole, .keepTerm, .keepMasterTerm, .keepHandover, .keepInterval, .keepVoters,
-      .keepMaintenance, .keepIncumbency:
+      .keepMaintenance, .keepIncumbency, .keepSharedFailures:
       store(effect, host)
     case .left: leave(host)
     }
@@ -136,6 +136,7 @@ extension World {
     case .keepMasterTerm(let group, let term): hosts[host].masterTerms[group] = term
     case .keepHandover(let group, let handover): hosts[host].handovers[group] = handover
     case .keepIncumbency(let group, let incumbency): hosts[host].incumbencies[group] = incumbency
+    case .keepSharedFailures(let group, let names): hosts[host].sharedFailures[group] = names
     case .keepInterval(let interval): hosts[host].longestInterval = interval
     case .keepVoters(let names): hosts[host].voters = Set(names)
     case .keepMaintenance(let on, let until): hosts[host].maintenance = Maintenance(isOn: on, until: until)
@@ -361,7 +362,7 @@ extension Effect {
   fileprivate var isBookkeeping: Bool {
     switch self {
     case .limit, .allowAddresses, .beat, .notifyHook, .keepMasterTerm, .keepHandover, .keepIncumbency, .retimeGate,
-      .countFrames:
+      .countFrames, .keepSharedFailures:
       true
     default: false
     }
