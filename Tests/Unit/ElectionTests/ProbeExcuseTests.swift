@@ -1,0 +1,199 @@
+// Which failures of a probe do not move the group, and for how long.
+
+import Base
+import Election
+import Health
+import Settings
+import Simulation
+import Testing
+
+/// A healthy pair with the required probes `http` and `load`, whose first node has just become master.
+private func pair(_ change: (inout GroupSettings) -> Void = { _ in }) throws -> SmallCluster {
+  var plan = Plan()
+  plan.hasProbes = true
+  plan.interval = .seconds(1)
+  var cluster = try SmallCluster(plan) { group in
+    group.probes[1].consequence = .ineligible
+    for index in group.probes.indices { group.probes[index].holdDown = nil }
+    change(&group)
+  }
+  for host in [0, 1] { for name in ["http", "load"] { cluster.probe(name, on: host, .passed(.zero)) } }
+  cluster.run(for: .seconds(3))
+  try #require(cluster.masters == [0])
+  return cluster
+}
+
+extension SmallCluster {
+  fileprivate mutating func attempt(on host: Int, _ outcome: ProbeOutcome, isFull: Bool = false) {
+    var result = ProbeResult(outcome: outcome)
+    result.isFull = isFull
+    tell(host, .probe(group: Self.group, name: "http", result: result))
+  }
+
+  /// A probe fails on some hosts, before any of them could be asked to take over.
+  fileprivate mutating func fail(_ name: String, on failing: Int...) {
+    for host in failing { hosts[host].services[name] = .closed }
+    for host in failing { probe(name, on: host, .closed) }
+    run(for: .milliseconds(100))
+  }
+
+  /// The master's service fails, and the standby's recovers.
+  fileprivate mutating func overload(_ master: Int) {
+    fail("http", on: master)
+    probe("http", on: 1 - master, .passed(.zero))
+    run(for: .milliseconds(100))
+  }
+
+  fileprivate func excuse(on host: Int) -> Excuse.Cause? { status(of: host)?.excuses["http"]?.cause }
+}
+
+@Suite struct ProbeExcuseTests {
+  // MARK: Stalls
+
+  @Test func `a stall excuses one attempt between two successes, and only one that it overlapped`() throws {
+    var cluster = try pair { $0.probes[0].fall = 9 }
+    func streakAfterStall(andRest rest: Duration = .zero) -> Int {
+      cluster[1].isDown = true
+      cluster.run(for: .milliseconds(1500))
+      cluster[1].isDown = false
+      cluster.run(for: rest)
+      cluster.attempt(on: 1, .timeout(.answer))
+      return cluster[1].group.health.probes[0].judgement.streak
+    }
+    #expect(streakAfterStall() == 0)
+    #expect(cluster.excuse(on: 1) == .stall)
+    #expect(streakAfterStall() == 1)
+    #expect(cluster.excuse(on: 1) == nil)
+    cluster.attempt(on: 1, .passed(.zero))
+    #expect(streakAfterStall(andRest: cluster[1].group.settings.probes[0].timeout * 3 / 2) == 1)
+    #expect(streakAfterStall() == 1)
+  }
+
+  // MARK: Failures that follow the VIP
+
+  /// Both nodes have failed as master, and the second waits.
+  private func waitingPair(_ change: (inout GroupSettings) -> Void = { _ in }) throws -> SmallCluster {
+    var cluster = try pair(change)
+    cluster.overload(0)
+    try #require(cluster.masters == [1])
+    cluster.overload(1)
+    return cluster
+  }
+
+  @Test(arguments: [(false, [10, 20, 30, 30]), (true, [10, 20, 40])])
+  func `each move waits longer, and beyond 30 s only while clients are served`(isFull: Bool, waits: [Int]) throws {
+    var cluster = try waitingPair()
+    var master = 1
+    for wait in waits {
+      cluster.attempt(on: master, .closed, isFull: isFull)
+      cluster.run(for: .seconds(wait - 1))
+      #expect(cluster.masters == [master])
+      #expect(cluster.excuse(on: master) == .followsVIP)
+      cluster.run(for: .seconds(2))
+      master = 1 - master
+      try #require(cluster.masters == [master])
+      cluster.overload(master)
+    }
+  }
+
+  @Test func `a pass cancels the move, and the failback comes after five healthy minutes`() throws {
+    var cluster = try waitingPair()
+    cluster.probe("http", on: 1, .passed(.zero))
+    cluster.run(for: .seconds(299))
+    #expect(cluster.masters == [1])
+    #expect(cluster.status(of: 0)?.patterns.map(\.masters) == [2])
+    cluster.run(for: .seconds(2))
+    #expect(cluster.masters == [0])
+    #expect(cluster.status(of: 0)?.patterns.isEmpty == true)
+  }
+
+  @Test(arguments: ["crash", "another probe", "maintenance", "handover on a", "handover on b", "drop"])
+  func `some moves never wait`(cause: String) throws {
+    var cluster = try waitingPair { if cause == "drop" { $0.whenAllFail = .drop } }
+    switch cause {
+    case "crash": cluster.probe("http", on: 1, .refused)
+    case "another probe": cluster.fail("load", on: 1)
+    case "maintenance": cluster.tell(1, .maintenance(on: true, until: nil))
+    case "handover on a": _ = cluster.handover(on: 0)
+    case "handover on b": _ = cluster.handover(on: 1)
+    default: break
+    }
+    cluster.run(for: .milliseconds(500))
+    #expect(cluster.masters == [0])
+  }
+
+  @Test func `a service that has not come up since the hook has not crashed`() throws {
+    var cluster = try waitingPair()
+    for progress in [HookProgress.began, .succeeded] {
+      cluster.tell(1, .hookProgress(group: SmallCluster.group, progress))
+    }
+    cluster.probe("http", on: 1, .refused)
+    cluster.run(for: .seconds(5))
+    #expect(cluster.masters == [1])
+  }
+
+  @Test func `a weight waits too`() throws {
+    var cluster = try waitingPair { $0.probes[0].consequence = .weight(80) }
+    try #require(cluster.masters == [1])
+    cluster.run(for: .seconds(8))
+    #expect(cluster.masters == [1])
+    cluster.run(for: .seconds(3))
+    #expect(cluster.masters == [0])
+  }
+
+  @Test func `a master that had served for long starts no count`() throws {
+    var cluster = try pair()
+    cluster.run(for: .seconds(31))
+    cluster.overload(0)
+    cluster.overload(1)
+    #expect(cluster.masters == [0])
+  }
+
+  // MARK: Shared failures
+
+  @Test(arguments: [ProbeSpecification.Consequence.ineligible, .weight(80)])
+  func `the other probes decide beside a shared failure, which permits no failback`(
+    consequence: ProbeSpecification.Consequence
+  ) throws {
+    var cluster = try pair { $0.probes[0].consequence = consequence }
+    cluster.fail("load", on: 0, 1)
+    #expect(cluster.masters == [0])
+    #expect(cluster.status(of: 1)?.excuses["load"]?.cause == .shared)
+    cluster.fail("http", on: 0)
+    #expect(cluster.masters == [1])
+    cluster.probe("http", on: 0, .passed(.zero))
+    cluster.run(for: .seconds(10))
+    #expect(cluster.masters == [1])
+  }
+
+  @Test(arguments: [(0, [1]), (20, [])] as [(Int, [Int])], [false, true])
+  func `only a failure that began together lets a node take over, also after a restart`(
+    trial: (gap: Int, masters: [Int]),
+    restarts: Bool
+  ) throws {
+    var cluster = try pair()
+    cluster.fail("load", on: 1)
+    cluster.run(for: .seconds(trial.gap))
+    cluster.fail("load", on: 0)
+    if restarts {
+      cluster.restart(1, wasKilled: true)
+      cluster.probe("http", on: 1, .passed(.zero))
+      cluster.fail("load", on: 1)
+    }
+    cluster.run(for: .seconds(3))
+    cluster[0].isDown = true
+    cluster.run(for: .seconds(10))
+    #expect(cluster.masters == trial.masters)
+  }
+
+  @Test func `a failure is no longer shared once another node has passed`() throws {
+    var cluster = try pair()
+    cluster.fail("load", on: 0, 1)
+    cluster.probe("load", on: 0, .passed(.zero))
+    cluster.run(for: .seconds(20))
+    cluster.fail("load", on: 0)
+    cluster.fail("http", on: 0)
+    cluster.run(for: .seconds(10))
+    #expect(cluster.masters == [0])
+  }
+}
