@@ -18,17 +18,17 @@ enum ServiceListing {
 
   /// Lists the sockets of the service at an endpoint. That can take a tenth of a second or more on a busy host.
   static func sockets(at endpoint: Endpoint) throws(Errno) -> ServiceSockets {
-    var table = try ServiceTable()
-    let all: [ServiceTable.Port] = try table.listeners(on: nil)
+    var table = try PortTable()
+    let all: [PortTable.Port] = try table.listeners(on: nil)
     var sockets = ServiceSockets()
-    let probed: [ServiceTable.Port] = receivers(of: endpoint, among: all)
-    guard let owner: ServiceTable.Port = probed.first else { return sockets }
-    let isOwn: (ServiceTable.Port) -> Bool = { $0.user == owner.user && $0.cgroup == owner.cgroup }
+    let probed: [PortTable.Port] = receivers(of: endpoint, among: all)
+    guard let owner: PortTable.Port = probed.first else { return sockets }
+    let isOwn: (PortTable.Port) -> Bool = { $0.user == owner.user && $0.cgroup == owner.cgroup }
     var ports = Set(all.filter(isOwn).map(\.listener.port))
     if ports.count > 1, owner.cgroup.map(isOneService) != true { ports = [endpoint.port] }
 
     sockets.hasQueue = probed.contains { $0.waiting > 0 }
-    let connections: [ServiceTable.Connection] = try table.connections(on: ports)
+    let connections: [PortTable.Connection] = try table.connections(on: ports)
     let own: Set<Endpoint> = Set(connections.map(\.local)).filter {
       receivers(of: $0, among: all).contains(where: isOwn)
     }
@@ -44,11 +44,11 @@ enum ServiceListing {
   }
 
   /// Returns the listeners that get the connections to an endpoint. The kernel prefers those bound to its address.
-  private static func receivers(of endpoint: Endpoint, among all: [ServiceTable.Port]) -> [ServiceTable.Port] {
-    let serving: [ServiceTable.Port] = all.filter {
+  private static func receivers(of endpoint: Endpoint, among all: [PortTable.Port]) -> [PortTable.Port] {
+    let serving: [PortTable.Port] = all.filter {
       $0.listener.port == endpoint.port && $0.listener.serves(endpoint.address)
     }
-    let bound: [ServiceTable.Port] = serving.filter { !$0.listener.address.isUnspecified }
+    let bound: [PortTable.Port] = serving.filter { !$0.listener.address.isUnspecified }
     return bound.isEmpty ? serving : bound
   }
 

@@ -79,9 +79,9 @@ final class ServiceObserver {
   }
 
   private static func waitWhileListening(at endpoint: Endpoint, unless isOver: StopFlag) throws(Errno) {
-    var table = try ServiceTable()
+    var table = try PortTable()
     while !isOver.isRaised {
-      let ports: [ServiceTable.Port] = try table.listeners(on: endpoint.port)
+      let ports: [PortTable.Port] = try table.listeners(on: endpoint.port)
       guard ports.contains(where: { $0.listener.serves(endpoint.address) }) else { return }
       usleep(pollSpacing)
     }

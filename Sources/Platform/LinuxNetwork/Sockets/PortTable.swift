@@ -7,7 +7,7 @@ import Glibc
 import System
 
 /// The TCP services in the network namespace of the thread that made it.
-package struct ServiceTable: ~Copyable {
+package struct PortTable: ~Copyable {
   /// A listening socket, with its owner and its accept queue.
   package struct Port: Sendable {
     package let listener: Listener
