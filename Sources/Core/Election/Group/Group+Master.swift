@@ -2,6 +2,7 @@
 // releases them at once if this host cannot serve them anyway.
 
 import Base
+import Health
 import Heartbeats
 
 extension Group {
