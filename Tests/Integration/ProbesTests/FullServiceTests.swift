@@ -4,6 +4,7 @@ import Base
 import Glibc
 import Health
 import NIOCore
+import Protocols
 import Testing
 
 @testable import Probes
