@@ -114,7 +114,6 @@ struct SmallCluster {
       case .keepSharedFailures(let group, let names): memory.sharedFailures[group] = names
       case .keepIncumbency(let group, let incumbency): memory.incumbencies[group] = incumbency
       case .keepHandover(let group, let handover): memory.handovers[group] = handover
-      case .keepSharedFailures(let group, let probes): memory.sharedFailures[group] = probes
       case .keepRole(let group, let role): memory.roles[group] = role
       default: break
       }
