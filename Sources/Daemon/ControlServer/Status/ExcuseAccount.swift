@@ -19,8 +19,10 @@ struct ExcuseAccount {
 
   private func completing(probe: ProbeReport) -> ProbeReport {
     var probe: ProbeReport = probe
-    probe.full = group.fullProbes.contains(probe.name)
-    guard let excuse = group.excuses[probe.name] else { return probe }
+    // The election remembers a full service for some seconds, but its clients have left with the VIPs.
+    let hasClients: Bool = group.state == .master
+    probe.full = hasClients && group.fullProbes.contains(probe.name)
+    guard let excuse = group.excuses[probe.name], hasClients || excuse.cause != .full else { return probe }
     probe.excuse = ExcuseReport(Self.cause(of: excuse), until: excuse.until.map(snapshot.wallClock))
     // The election has counted a pass in place of this answer.
     if excuse.cause == .fullDatabase {

@@ -251,7 +251,7 @@ extension Snapshot {
       draining: drain(of: index, in: group)
     )
     report.standsByUnhealthy = record.map { $0.state == .fault && $0.keeping?.isEntitled == true }
-    report.full = record?.isFull
+    report.full = record.map { $0.isFull && $0.state == .master }
     report.excusesFailure = record?.isRestarting
     report.failbackDampedSeconds = record.flatMap { $0.dampedSeconds > 0 ? Int($0.dampedSeconds) : nil }
     return report
