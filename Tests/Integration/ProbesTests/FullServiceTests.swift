@@ -50,7 +50,7 @@ enum LimitedServer: CaseIterable, Sendable {
 
   fileprivate func start() async throws -> RealServer {
     let server = try await RealServer { directory, endpoint in
-      let addresses = ["127.0.0.1", "127.0.0.2", "[::1]"].map { "\($0):\(endpoint.port)" }
+      let addresses = ["\(endpoint.address)", "127.0.0.2", "[::1]"].map { "\($0):\(endpoint.port)" }
       guard self == .nginx else {
         try directory.write(
           """
