@@ -133,7 +133,10 @@ extension SmallCluster {
   }
 
   @Test func `a weight waits too`() throws {
-    var cluster = try waitingPair { $0.probes[0].consequence = .weight(80) }
+    var cluster = try waitingPair {
+      $0.probes[0].consequence = .weight(80)
+      $0.preempt = false
+    }
     try #require(cluster.masters == [1])
     cluster.run(for: .seconds(8))
     #expect(cluster.masters == [1])
