@@ -123,9 +123,16 @@ package struct GroupHealth: Hashable, Codable, Sendable {
     guard probes.indices.contains(index) else { return nil }
     if let node {
       guard let peer = probes[index].peers.firstIndex(where: { $0.node == node }) else { return nil }
+      // A verdict that this node cannot renew must not overrule the peer's own for ever.
+      let isOutdated: Bool = probes[index].peers[peer].judgement.passedAt.map { now - $0 >= .seconds(60) } ?? true
+      if !result.outcome.isEvidence, isOutdated {
+        probes[index].peers[peer].judgement = RiseFall(probes[index].specification, isPatient: true)
+      }
       return probes[index].peers[peer].judgement.record(result, at: now)
     }
-    if result.isExcusedAsFull(by: probes[index].specification) { return probes[index].judgement.excuseFull(result) }
+    if result.isExcusedAsFull(by: probes[index].specification) {
+      return probes[index].judgement.excuseFull(result, at: now)
+    }
     if result.outcome.isSuccess { probes[index].weight = result.weight }
     return probes[index].judgement.record(result, at: now, isExcused: isExcused)
   }

@@ -141,19 +141,16 @@ package struct RiseFall: Hashable, Codable, Sendable {
     return true
   }
 
-  /// Notes an attempt that a full service has turned away. A service that is seen to serve its clients needs no other
-  /// first verdict.
-  package mutating func excuseFull(_ result: ProbeResult) -> Change? {
-    lastOutcome = result.outcome
+  /// Notes an attempt that a full service has turned away. It is seen to serve its clients, which counts as a success
+  /// against earlier attempts that got no answer, and says nothing against a wrong answer.
+  package mutating func excuseFull(_ result: ProbeResult, at now: Duration) -> Change? {
+    defer { lastOutcome = result.outcome }
     stalledAt = nil
-    // An attempt has no evidence if all clients pause during it. In a long peak, such attempts would add up to `fall`.
-    if state == .passing, let lastFailure, [.timeout, .reset, .closed].contains(ProbeVerdict(lastFailure)) {
-      streak = 0
-      failures = 0
+    let isInDoubt: Bool = state == .failing || streak > 0
+    if isInDoubt, let lastFailure, ![.timeout, .reset, .closed, .refused].contains(ProbeVerdict(lastFailure)) {
+      return nil
     }
-    guard state == .unknown else { return nil }
-    state = .passing
-    return Change(from: .unknown, to: .passing, result: result)
+    return record(ProbeResult(outcome: .passed(.zero), warning: warning), at: now)
   }
 
   /// When the pending decisive failure will have outlasted `debounce`, or nil if none is pending.

@@ -69,6 +69,30 @@ extension SmallCluster {
     #expect(streakAfterStall() == 1)
   }
 
+  @Test(arguments: [(ProbeOutcome.timeout(.answer), RiseFall.State.passing), (.wrongStatus(503), .failing)])
+  func `a full service recovers from a hang, and not from an error`(failure: ProbeOutcome, state: RiseFall.State) throws
+  {
+    var cluster = try pair { $0.probes[0].whenFull = .keep }
+    cluster.tell(1, .maintenance(on: true, until: nil))
+    cluster.probe("http", on: 0, failure)
+    for _ in 0..<2 { cluster.attempt(on: 0, .closed, isFull: true) }
+    #expect(cluster[0].group.health.probes[0].state == state)
+  }
+
+  @Test func `a peer that cannot probe overrules a failure for a minute at most`() throws {
+    var cluster = try pair { $0.probes[0].peers = .both }
+    func report(_ outcome: ProbeOutcome) {
+      cluster.tell(1, .probe(group: SmallCluster.group, name: "http", of: "a", result: ProbeResult(outcome: outcome)))
+      cluster.run(for: .seconds(31))
+    }
+    report(.passed(.zero))
+    cluster.fail("http", on: 0)
+    report(.notAsked("EMFILE"))
+    #expect(cluster.masters == [0])
+    report(.notAsked("EMFILE"))
+    #expect(cluster.masters == [1])
+  }
+
   // MARK: Failures that follow the VIP
 
   /// Both nodes have failed as master, and the second waits.
@@ -107,6 +131,17 @@ extension SmallCluster {
     #expect(cluster.status(of: 0)?.patterns.isEmpty == true)
   }
 
+  @Test func `a service that passes now and then is not waited for anew each time`() throws {
+    var cluster = try waitingPair()
+    cluster.run(for: .seconds(6))
+    cluster.probe("http", on: 1, .passed(.zero))
+    cluster.run(for: .seconds(6))
+    cluster.fail("http", on: 1)
+    #expect(cluster.masters == [1])
+    cluster.run(for: .seconds(5))
+    #expect(cluster.masters == [0])
+  }
+
   @Test(arguments: ["crash", "another probe", "maintenance", "handover on a", "handover on b", "drop"])
   func `some moves never wait`(cause: String) throws {
     var cluster = try waitingPair { if cause == "drop" { $0.whenAllFail = .drop } }
@@ -142,6 +177,18 @@ extension SmallCluster {
     #expect(cluster.masters == [1])
     cluster.run(for: .seconds(3))
     #expect(cluster.masters == [0])
+  }
+
+  @Test func `a lone master lets go for such a failure only once`() throws {
+    var cluster = try pair()
+    cluster[1].isDown = true
+    for masters in [[], [0]] {
+      cluster.probe("http", on: 0, .passed(.zero))
+      cluster.run(for: .seconds(4))
+      try #require(cluster.masters == [0])
+      cluster.fail("http", on: 0)
+      #expect(cluster.masters == masters)
+    }
   }
 
   @Test func `a master that had served for long starts no count`() throws {
@@ -187,6 +234,17 @@ extension SmallCluster {
     cluster[0].isDown = true
     cluster.run(for: .seconds(10))
     #expect(cluster.masters == trial.masters)
+  }
+
+  @Test(arguments: [nil, 0, 1] as [Int?], [false, true])
+  func `maintenance and the operator move a group beside a shared failure only`(asked: Int?, isShared: Bool) throws {
+    var cluster = try pair()
+    cluster.fail("load", on: 1)
+    cluster.run(for: .seconds(isShared ? 0 : 20))
+    cluster.fail("load", on: 0)
+    if let asked { _ = cluster.handover(on: asked) } else { cluster.tell(0, .maintenance(on: true, until: nil)) }
+    cluster.run(for: .seconds(3))
+    #expect(cluster.masters == [isShared ? 1 : 0])
   }
 
   @Test func `a failure is no longer shared once another node has passed`() throws {

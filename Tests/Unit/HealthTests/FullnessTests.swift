@@ -70,7 +70,7 @@ import Testing
       var verdict = RiseFall(rise: 2, fall: 3, presumed: .passing)
       for _ in 0..<3 {
         _ = verdict.record(ProbeResult(outcome: outcome), at: .zero)
-        _ = verdict.excuseFull(ProbeResult(outcome: .reset))
+        _ = verdict.excuseFull(ProbeResult(outcome: .reset), at: .zero)
       }
       #expect(verdict.state == state)
     }

@@ -157,6 +157,7 @@ extension Group {
   }
 
   private mutating func recover(from fault: Ineligibility, _ pass: inout Pass) {
+    if fault.isOfProbe { probes.following.noteRecovery(of: pass.context.ids[pass.here]) }
     guard listensAgain(after: fault, pass.context) else {
       return become(.backup(Backup()), because: .recovered(from: fault), &pass)
     }

@@ -54,36 +54,74 @@ extension Group {
   // MARK: The master
 
   /// Returns the unhealthy node to which this unhealthy master hands over: the old master that is back from a hiccup,
-  /// or else the highest-ranked node, if this agent is stopping or the probes that are not shared speak for that node.
+  /// or else one for which a stop, the operator or the probes that are not shared speak.
   func unhealthySuccessor(for ineligibility: Ineligibility, _ context: Context) -> (Int, HandoverCause)? {
     guard probes.fault != nil, settings.movesWhileUnhealthy, !peers.hasEligibleNode(context) else { return nil }
-    let keepers: [Int] = peers.indices.filter { peers.canKeep($0, context) }
-    let returned: Int? = keepers.first { node in
-      peers[node].record?.handover == .request
-        && delivery.rideThrough.standsIn(for: context.ids[node])
-    }
+    let returned: Int? = bestKeeper(context) {
+      peers[$0].record?.handover == .request && delivery.rideThrough.standsIn(for: context.ids[$0])
+    }?.node
     if let returned { return (returned, .hiccup) }
-    let ranked: [(node: Int, rank: Rank)] = keepers.compactMap { node in
-      peers[node].record.map { (node, Rank($0, address: context.addresses[node])) }
+    guard ineligibility != .leaving else { return bestKeeper(context) { _ in true }.map { ($0.node, .shutdown) } }
+    guard case .probeFailing = ineligibility, let best = bestKeeper(context, where: { sharesAllFailures($0, context) })
+    else { return nil }
+    if let chosen = bestKeeper(context, where: { isEqualKeeper($0, context) && isDemanded($0, context) }) {
+      return (chosen.node, .operator)
     }
-    guard ineligibility != .leaving else { return ranked.max { $0.rank < $1.rank }.map { ($0.node, .shutdown) } }
-    // An old master that waits for the group may have failures of its own.
-    let sound: [(node: Int, rank: Rank)] = ranked.filter {
-      context.peers[$0.node].tellsSharedFailures && !delivery.rideThrough.standsIn(for: context.ids[$0.node])
+    guard probes.ownHealth.isEligible else {
+      return passesMore(best.node, than: context.here, context) ? (best.node, .probe) : nil
     }
-    guard case .probeFailing = ineligibility, let best = sound.max(by: { $0.rank < $1.rank }) else { return nil }
-    guard probes.ownHealth.isEligible else { return (best.node, .probe) }
+    if context.isInMaintenance, let equal = equalKeeper(context) { return (equal, .maintenance) }
     return isHealthier(best.node, context) && best.rank > ownRank(context) ? (best.node, .degraded) : nil
+  }
+
+  /// Whether a node, which may be this one, is ineligible only for failures that all nodes share.
+  func sharesAllFailures(_ node: Int, _ context: Context) -> Bool {
+    guard node != context.here else { return keeping.isEntitled && probes.ownHealth.isEligible && mayKeep(context) }
+    // An old master that waits for the group offers to keep it whatever its failures.
+    return peers[node].record?.keeping?.isEntitled == true && context.peers[node].tellsSharedFailures
+      && !delivery.rideThrough.standsIn(for: context.ids[node])
+  }
+
+  /// The best unhealthy successor for an optional move.
+  func equalKeeper(_ context: Context) -> Int? { bestKeeper(context) { isEqualKeeper($0, context) }?.node }
+
+  private func isEqualKeeper(_ node: Int, _ context: Context) -> Bool {
+    sharesAllFailures(node, context) && !isLessAble(node, context) && isLossless(node, context)
+  }
+
+  /// Whether a node passes a probe that another one fails.
+  private func passesMore(_ node: Int, than other: Int, _ context: Context) -> Bool {
+    let table = VerdictTable(health, settings, peers, context)
+    return settings.probes.indices.contains {
+      table.state(of: $0, on: context.ids[node]) == .passing && table.state(of: $0, on: context.ids[other]) == .failing
+    }
+  }
+
+  private func isDemanded(_ node: Int, _ context: Context) -> Bool {
+    peers.indices.compactMap { peers.report(of: $0, context) }.contains {
+      $0.handover == .demand && $0.handoverPeer == context.ids[node] && $0.term >= terms.current
+    }
+  }
+
+  private func bestKeeper(_ context: Context, where isFit: (Int) -> Bool) -> (node: Int, rank: Rank)? {
+    let ranked: [(node: Int, rank: Rank)] = peers.indices.filter { peers.canKeep($0, context) && isFit($0) }
+      .compactMap { node in peers[node].record.map { (node, Rank($0, address: context.addresses[node])) } }
+    return ranked.max { $0.rank < $1.rank }
   }
 
   // MARK: An unhealthy standby
 
   /// Whether this node answers the present offer, or accepts the release, although it is unhealthy.
   func acceptsUnhealthy(_ context: Context) -> Bool {
-    guard let master = peers.offerer(context), peers[master].record?.cause.movesUnhealthyGroup == true else {
-      return false
+    guard let master = peers.offerer(context), let cause = peers[master].record?.cause, cause.movesUnhealthyGroup,
+      !peers.hasEligibleNode(context)
+    else { return false }
+    switch cause {
+    case .shutdown, .hiccup: return mayKeep(context)
+    // The master may have made its offer before it heard that this node fails too.
+    case .probe: return sharesAllFailures(context.here, context) && passesMore(context.here, than: master, context)
+    default: return sharesAllFailures(context.here, context)
     }
-    return mayKeep(context) && !peers.hasEligibleNode(context)
   }
 
   /// Takes the group although this node is unhealthy, by a handover or because it has no master.

@@ -273,7 +273,7 @@ extension Group {
       return RequestedMove(successor: node, cause: .hiccup)
     }
     let own: Rank = ownRank(context)
-    guard followsRanks, handovers.lasting == nil, !probes.following.isActive,
+    guard followsRanks, handovers.lasting == nil, !probes.holdsFailback,
       let rank = peers.eligibleRank(of: node, context),
       rank.outranks(master: own)
     else { return nil }

@@ -57,6 +57,7 @@ extension Group {
   /// The successor when the operator names none.
   private func defaultSuccessor(_ context: Context) -> Int? {
     equalSuccessor(context) ?? peers.bestHandoverOnlySuccessor(context) ?? peers.bestSuccessor(context)
+      ?? equalKeeper(context)
   }
 
   /// The refusal message if another handover or a change of master is in progress, and nil otherwise.
@@ -165,13 +166,15 @@ extension Group {
     let name: String = context.names[node]
     if let refusal = refusalOfFormerPrimary(node, context) { return refusal }
     guard node != context.here else {
-      guard let ineligibility = ineligibility(context), ineligibility != .awaitsOperator else { return nil }
+      guard let ineligibility = ineligibility(context), ineligibility != .awaitsOperator,
+        !sharesAllFailures(node, context)
+      else { return nil }
       return "\(name) is not eligible for \(settings.name): \(ineligibility)"
     }
     if !context.peers[node].isAlive { return "\(name) is unreachable from this node" }
     if !context.peers[node].isTwoWay { return "\(name) does not receive this node's heartbeats" }
     guard let record = peers[node].record else { return "\(name) has no priority in \(settings.name)" }
-    if record.isEligible || record.awaitsOperator { return nil }
+    if record.isEligible || record.awaitsOperator || sharesAllFailures(node, context) { return nil }
     let why = Reason.text(code: record.reason).map { " (\($0))" } ?? ""
     return "\(name) is not eligible for \(settings.name)\(why); `baton status \(settings.name)` on \(name) says more"
   }

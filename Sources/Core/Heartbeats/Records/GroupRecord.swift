@@ -236,7 +236,9 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
   package var isForced: Bool { self == .shutdown || self == .probe || self == .degraded || self == .superseded }
 
   /// Whether a handover with this cause may go to an unhealthy node, when all nodes are unhealthy.
-  package var movesUnhealthyGroup: Bool { [.shutdown, .hiccup, .probe, .degraded].contains(self) }
+  package var movesUnhealthyGroup: Bool {
+    [.shutdown, .hiccup, .probe, .degraded, .maintenance, .operator].contains(self)
+  }
 
   package var description: String {
     switch self {

@@ -42,6 +42,7 @@ package struct Exceptions: Sendable {
       case "why": reason += (reason.isEmpty ? "" : " ") + value
       case "manual": manual = String(value)
       case "needs" where value == "pairs": needsPairs = true
+      case "at-most" where bound != Extent(): return "the entry has a bound already"
       case "at-most":
         guard let extent = Extent(parsing: value) else { return "expected a time, moves or both, as in `3s 2 moves`" }
         bound = extent

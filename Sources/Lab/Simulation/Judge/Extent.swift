@@ -29,6 +29,6 @@ extension Extent {
     var words = Words(text)
     time = words.take("forever") ? Self.forever : words.span()
     moves = words.number()
-    guard moves == nil || words.take("moves") || words.take("move"), words.isEmpty else { return nil }
+    guard moves == nil || words.take("moves") || words.take("move"), words.isEmpty, covers(Extent()) else { return nil }
   }
 }

@@ -32,7 +32,7 @@ package struct OutageHeadline {
           } == true
         return isNamed ? nil : group.serviceFailureText(on: member)
       }
-      let obstacles: [String] = live.compactMap { member in
+      let obstacles: [String] = live.filter { $0.standsByUnhealthy != true }.compactMap { member in
         member.noStandbyReason.map { "\(member.node) cannot take over: \($0)" }
       }
       return ([start].compactMap { $0 } + failures + obstacles).joined(separator: "; ")

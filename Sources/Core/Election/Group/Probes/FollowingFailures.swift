@@ -13,6 +13,7 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     let since: Instant?
     /// The probes that failed soon after it began.
     var failed: Set<String> = []
+    var isOver: Bool = false
   }
 
   private struct Row: Hashable, Codable {
@@ -20,6 +21,9 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     /// Whether the probe fails on the master, and since when that has been so or not.
     var isFailing: Bool
     var since: Instant
+    /// How long it has failed on this master before, with no sign that clients were served. That shortens the wait, or
+    /// a service that passes now and then would never lose the group.
+    var spent: Duration = .zero
 
     var clearsAt: Instant? { isFailing ? nil : since + FollowingFailures.memory }
   }
@@ -33,19 +37,32 @@ struct FollowingFailures: Hashable, Codable, Sendable {
 
   var isActive: Bool { !rows.isEmpty }
 
+  /// Whether the last master failed soon, so that a failure of this one may make a pattern.
+  var isSuspected: Bool { previous?.failed.isEmpty == false }
+
   var patterns: [FailurePattern] {
     rows.sorted { $0.key < $1.key }.map { FailurePattern(probe: $0, masters: $1.masters, clearsAt: $1.clearsAt) }
   }
 
   /// - Parameter isNew: Whether a node that was not known to be master has only just got the group.
   mutating func noteMaster(_ node: WireID, isNew: Bool, at now: Instant) {
-    guard current?.node != node else { return }
+    guard current?.node != node || current?.isOver == true else { return }
     previous = exchange(&current, with: Tenure(node: node, since: isNew ? now : nil))
-    for name in rows.keys where rows[name]?.isFailing == true { note(isFailing: false, name, at: now) }
+    rows = rows.mapValues { Row(masters: $0.masters, isFailing: false, since: $0.isFailing ? now : $0.since) }
   }
 
+  /// Records that a node is a healthy backup. A lone master that has let go of the group becomes its own successor.
+  mutating func noteRecovery(of node: WireID) { if current?.node == node { current?.isOver = true } }
+
   /// Follows the verdicts of the last two masters, and returns the patterns that have begun or grown.
-  mutating func review(_ health: GroupHealth, shared: [String], _ table: VerdictTable, _ pass: inout Pass)
+  mutating func review(
+    _ health: GroupHealth,
+    shared: [String],
+    hasHooks: Bool,
+    _ full: FullServices,
+    _ table: VerdictTable,
+    _ pass: inout Pass
+  )
     -> [FailurePattern]
   {
     guard let master = current?.node else { return [] }
@@ -56,14 +73,17 @@ struct FollowingFailures: Hashable, Codable, Sendable {
       // A probe that only its hold-down keeps failing has passed.
       let hasRisen: Bool = master == pass.context.ids[pass.here] && probe.judgement.streak >= probe.judgement.rise
       let isFailing: Bool = table.state(of: index, on: master) == .failing && !shared.contains(name)
-      if isFailing, isSoon { current?.failed.insert(name) }
+      // Load does not make a service stop listening, so without hooks a refusal is a plain crash.
+      if isFailing, isSoon, hasHooks || table.verdict(of: index, on: master) != .refused {
+        current?.failed.insert(name)
+      }
       if current?.failed.contains(name) == true, let former = previous?.node,
-        table.state(of: index, on: former) == .passing, previous?.failed.remove(name) != nil
+        former == master || table.state(of: index, on: former) == .passing, previous?.failed.remove(name) != nil
       {
         rows[name] = Row(masters: (rows[name]?.masters ?? 1) + 1, isFailing: isFailing, since: pass.now)
         grown.insert(name)
       }
-      note(isFailing: isFailing && !hasRisen, name, at: pass.now)
+      note(isFailing: isFailing && !hasRisen, servesClients: full.contains(name), name, at: pass.now)
     }
     for (name, row) in rows {
       let isConfigured: Bool = health.index(of: name).map { health.probes[$0].specification.canFollowVIP } ?? false
@@ -72,14 +92,15 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     return grown.isEmpty ? [] : patterns.filter { grown.contains($0.probe) }
   }
 
-  private mutating func note(isFailing: Bool, _ name: String, at now: Instant) {
+  private mutating func note(isFailing: Bool, servesClients: Bool, _ name: String, at now: Instant) {
     guard let row = rows[name], row.isFailing != isFailing else { return }
-    rows[name] = Row(masters: row.masters, isFailing: isFailing, since: now)
+    let spent: Duration = row.spent + (isFailing || servesClients ? .zero : now - row.since)
+    rows[name] = Row(masters: row.masters, isFailing: isFailing, since: now, spent: spent)
   }
 
   /// Until when a move for a failing probe waits; nil if its failure does not follow the VIP.
   func waitEnds(for name: String, servesClients: Bool) -> Instant? {
-    rows[name].map { $0.clearsAt ?? $0.since + Self.wait(after: $0.masters, servesClients: servesClients) }
+    rows[name].map { $0.clearsAt ?? $0.since + Self.wait(after: $0.masters, servesClients: servesClients) - $0.spent }
   }
 
   /// A service that may really hang is waited for less than one that is seen to serve its clients.

@@ -45,6 +45,9 @@ struct GroupProbes: Hashable, Codable, Sendable {
   /// The health without the failures that all nodes share.
   var ownHealth: GroupHealth { shared.names.isEmpty ? health : health.leavingOut(shared.names) }
 
+  /// Whether a failure follows the VIP, or the end of a hook's grace is about to show that.
+  var holdsFailback: Bool { following.isActive || following.isSuspected && reprieves.isActive }
+
   /// Whether the named probe has failed, but the failure does not count yet because its `debounce` time is running.
   func isDebouncing(_ name: String) -> Bool {
     health.index(of: name).map { health.probes[$0].judgement.debounceEnds != nil } ?? false
@@ -71,7 +74,9 @@ struct GroupProbes: Hashable, Codable, Sendable {
     if settings.comparesVerdicts, settings.priorities[pass.here] != nil {
       let table = VerdictTable(health, settings, peers, pass.context)
       shared.review(settings.probes, table, at: pass.now)
-      for pattern in following.review(health, shared: shared.names, table, &pass) {
+      // Another group's hook may restart the same service.
+      let hasHooks: Bool = !settings.hooks.isEmpty || pass.context.hooks.lastSuccess != nil
+      for pattern in following.review(health, shared: shared.names, hasHooks: hasHooks, full, table, &pass) {
         let wait: Duration = FollowingFailures.wait(after: pattern.masters, servesClients: full.contains(pattern.probe))
         // Only the master knows whether its clients are served.
         guard peers.masters(pass.context).isEmpty else { continue }

@@ -22,10 +22,14 @@ struct VerdictTable {
   var nodes: some Collection<WireID> { words.keys }
 
   /// The verdict of the probe at `index`; unknown for a node that is not heard.
+  func verdict(of index: Int, on node: WireID) -> ProbeVerdict {
+    GroupHealth.unpackVerdicts(words[node] ?? 0, count: index + 1).last ?? .unknown
+  }
+
   func state(of index: Int, on node: WireID) -> RiseFall.State {
-    switch GroupHealth.unpackVerdicts(words[node] ?? 0, count: index + 1).last {
-    case .passed?: .passing
-    case .unknown?, nil: .unknown
+    switch verdict(of: index, on: node) {
+    case .passed: .passing
+    case .unknown: .unknown
     default: .failing
     }
   }
