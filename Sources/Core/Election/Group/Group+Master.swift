@@ -203,7 +203,9 @@ extension Group {
   /// successor is healthier.
   private mutating func recheck(_ occasion: Recheck.Occasion, before successor: Int, _ pass: inout Pass) -> Wait {
     guard waitForFollowingFailure(occasion, before: successor, &pass) == .over else { return .pending }
-    return probes.recheck.prepareMove(of: id, for: occasion, to: successor, probes.ownHealth, peers, &pass)
+    // With `peers: both`, a successor may still be eligible although it shares the failure.
+    let health: GroupHealth = peers[successor].record?.isEligible == true ? probes.health : probes.ownHealth
+    return probes.recheck.prepareMove(of: id, for: occasion, to: successor, health, peers, &pass)
   }
 
   /// Returns `.pending` while only failures that follow the VIP speak for a move.

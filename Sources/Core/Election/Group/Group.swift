@@ -80,10 +80,11 @@ package struct Group: Hashable, Codable, Sendable {
   /// Whether this node has the group by a manual handover.
   package var isChosen: Bool { handovers.lasting != nil }
 
-  /// Returns how long a failback is delayed: to this node after its recent losses, or from it to an old master that has
-  /// crashed too often.
+  /// Returns how long a failback is delayed: to this node after its recent losses, from it to an old master that has
+  /// crashed too often, or after a failure that followed the VIP.
   package func dampingTime(at now: Instant) -> Duration {
-    delivery.rideThrough.displaced?.isBarred == true ? CrashLimit.window : damping.time(at: now)
+    if probes.following.isActive { return FollowingFailures.memory }
+    return delivery.rideThrough.displaced?.isBarred == true ? CrashLimit.window : damping.time(at: now)
   }
 
   /// The node whose database was promoted after this node's.

@@ -33,7 +33,7 @@ struct FollowingFailures: Hashable, Codable, Sendable {
   private var rows: [String: Row] = [:]
 
   private static let soon: Duration = .seconds(30)
-  private static let memory: Duration = .seconds(300)
+  static let memory: Duration = .seconds(300)
 
   var isActive: Bool { !rows.isEmpty }
 
