@@ -78,6 +78,8 @@ final class Injector {
     case .begin(let incident):
       let host: SimulatedHost = world.hosts[incident.host]
       guard host.isPowered, !host.isAsleep || incident.kind == .power else { return pending -= 1 }
+      // Its end must not mend a probe that was failing before.
+      if incident.kind == .secondProbe, world.failsSecondProbe(of: 0, on: incident.host) { return pending -= 1 }
       let index: Int = history.begin(incident, world)
       for command in commands(toBegin: incident, world) { world.apply(command) }
       let isStop: Bool = incident.kind == .restart || incident.kind == .reboot
