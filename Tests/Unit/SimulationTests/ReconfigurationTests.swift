@@ -96,8 +96,11 @@ struct ReconfigurationTests {
   @Test("a host that kept a sick group and is well again says so, also in maintenance")
   func keptWhileUnhealthy() throws {
     let world = try world("nodes 3\nprobes on\n")
-    for host in [1, 2, 0] { world.apply(.probe(host, group: 0, name: "http", .ill, by: nil)) }
-    world.run(for: .seconds(2))
+    // In turn, since maintenance moves the group if the failure is shared.
+    for host in [1, 2, 0] {
+      world.apply(.probe(host, group: 0, name: "http", .ill, by: nil))
+      world.run(for: .seconds(2))
+    }
     let reason = { world.hosts[0].agent?.node.groups[0].reason }
     guard case .keptThough(let probeFailure)? = reason() else {
       Issue.record("\(world.transcript.lines.joined(separator: "\n"))")
