@@ -7,7 +7,7 @@ import Base
 
 /// The evidence that a service is full, gathered since it last took an attempt. Times are monotonic, with any origin.
 package struct Fullness: Sendable {
-  /// What a probe's client has seen of an attempt that the service may not have taken.
+  /// A sign that the service may not have accepted an attempt.
   package enum Sign: Hashable, Codable, Sendable {
     /// Half of the timeout has passed without a connection.
     case connecting

@@ -6,7 +6,7 @@ package struct ProbeResult: Codable, Hashable, Sendable {
   package let isDecisive: Bool
   /// A warning that does not fail the attempt, such as "certificate expires on 2026-12-01".
   package let warning: String?
-  /// What a success adds to the priority, −254 to 254: the number in a watched file. Means nothing for a failure.
+  /// The points that a success adds to the priority, −254 to 254: the number in a watched file.
   package let weight: Int
   /// The replication state that a database reported, whether or not it has the required role.
   package let evidence: RoleEvidence?

@@ -1,4 +1,4 @@
-// What the kernel knows about the connections of a local service.
+// The kernel's list of the connections of a local service.
 
 import Base
 

@@ -34,7 +34,7 @@ final class SocketLimiter: ChannelDuplexHandler {
     remaining = limit
   }
 
-  /// What shows that the service may not have taken this connection. Nil if it has.
+  /// The sign that the service may not have taken this connection. Nil if it has.
   func sign(hasEnded: Bool) -> Fullness.Sign? {
     guard !wasTaken else { return nil }
     guard !hasEnded else { return .closedUnread }

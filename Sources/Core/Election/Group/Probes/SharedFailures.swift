@@ -6,7 +6,7 @@ import Health
 
 /// Finds the failures that this node shares with all others.
 struct SharedFailures: Hashable, Codable, Sendable {
-  /// What is known of a probe on a node that was seen to pass it.
+  /// A probe's latest state on a node that was seen to pass it.
   private enum Sighting: Hashable, Codable {
     case passing
     /// The node has not been heard since.
