@@ -41,6 +41,7 @@ extension BatonTests {
       // Up to a hundred addresses would expire by themselves within 3 s, before a slow machine has started both daemons.
       plan.virtualAddresses += (1...100).map { "10.78.0.\($0)/24" } + [Self.dropped + "/24"]
       plan.preempt = false
+      plan.allowsRideThrough = false
       try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         try pair.ip(alpha.namespace, "addr", "add", Self.foreign + "/24", "dev", "eth0")

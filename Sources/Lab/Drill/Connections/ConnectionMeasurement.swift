@@ -87,6 +87,8 @@ package struct ConnectionMeasurement: Sendable {
     narrate("connections: \(count) clients of \(agent.name) wait; \(move.rawValue)")
     var plan = ClusterPlan(interval: interval)
     plan.preempt = false
+    // Ride-through would delay the resets that are timed here.
+    plan.rideThrough = .zero
     plan.probes = false
     let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { cluster.tearDown() }

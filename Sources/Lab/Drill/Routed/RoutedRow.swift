@@ -50,6 +50,8 @@ package enum RoutedRow: String, CaseIterable, Sendable {
   func plan(interval: Duration) -> RoutedPlan {
     var plan = RoutedPlan()
     (plan.interval, plan.holdTime, plan.group) = (interval, Self.holdTime, ["preempt: false"])
+    // In these rows the master comes back in time for a ride-through.
+    if [.killAgent, .hangAgent, .partition].contains(self) { plan.group.append("ride-through: 0s") }
     if self == .drain { plan.group.append("drain: \(Self.drainTime.components.seconds)s") }
     if self == .partition { (plan.size, plan.hasWitness) = (3, true) }
     if self == .prefixes {

@@ -58,6 +58,8 @@ package struct ScenarioRun {
   private func run(workspace: Workspace, processors: ProcessorWatch) throws(DrillError) -> Measurement {
     var plan = ClusterPlan(interval: interval)
     plan.preempt = scenario.preempt
+    // Ride-through would bring the VIP back even without preemption.
+    if !scenario.preempt { plan.rideThrough = .zero }
     plan.virtualMAC = virtualMAC
     plan.hasRoute = hasRoute
     plan.realtime = scenario == .stress
