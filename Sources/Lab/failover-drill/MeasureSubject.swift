@@ -63,10 +63,13 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
     takes, and whether two hosts ever answer. ExaBGP and FRR go through the power-off in Baton's place. The --fabric \
     has three FRR leaves with their own ASes and a spine: a frozen master and a drained handover, with each `outbid`.
 
-    hiccups: the master's daemon stalls, its host pauses, or its frames are dropped (blip), beside keepalived's defaults: how \
-    many open connections finish, and how long new ones are not served. Also a pause within `heartbeat.timeout`, and a power \
-    failure beside --baseline. --hold injects nothing, counts the hiccups that the load of this machine causes, and shows \
-    how the timeout adapts to them.
+    hiccups: --table, --fault and --setup select from three tables. outages: how long new connections are not served with the \
+    defaults when the master's daemon stalls, its host pauses or its frames are dropped (blip), for 300ms, 1s and 2500ms, beside \
+    keepalived; also a pause within `heartbeat.timeout`. connections: how many of 60 finish and how many hooks run after 1s of a \
+    stall, a blip or a one-way cut (egress, ingress), and after 10s of a full queue; with defaults, restart-hook and no-preempt, \
+    beside keepalived and --baseline. power: a power-off with defaults and log-hook beside --baseline, and with start-hook beside \
+    keepalived. Hooks have `run-hooks: when-final`, except the baseline's. --hold injects nothing, counts the hiccups that the \
+    load of this machine causes, and shows how the timeout adapts to them.
 
     moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \
     failbacks, in turns with --baseline. Prints medians with their 95 % confidence intervals.

@@ -235,6 +235,7 @@ package struct Baton: FailoverAgent {
         \(plan.resetsConnections ? "" : "    reset-connections: false")
         \(plan.drain.map { "    drain: \(milliseconds($0))" } ?? "")
         \(plan.rideThrough.map { "    ride-through: \(milliseconds($0))" } ?? "")
+        \(plan.hook != nil && number == 0 ? hooks(on: host, wait: plan.hookWaits) : "")
         \(plan.allowsQuorum ? "" : "    safety: available")
         \(plan.hasRoute ? "    routes: [\(Lab.routeBack)]" : "")
         \(probes.isEmpty ? "" : "    probes:\n" + probes.joined(separator: "\n") + "\n")
@@ -254,6 +255,11 @@ package struct Baton: FailoverAgent {
       groups:
       \(groups.joined())
       """
+  }
+
+  private static func hooks(on host: Host, wait: Bool) -> String {
+    let commands: [String] = StateHook.states.map { "\($0): [\(StateHook.path(on: host)), \($0)]" }
+    return "    hooks: { \(commands.joined(separator: ", ")) }" + (wait ? "\n    run-hooks: when-final" : "")
   }
 
   private static func milliseconds(_ span: Duration) -> String { "\(span.nanoseconds / 1_000_000)ms" }

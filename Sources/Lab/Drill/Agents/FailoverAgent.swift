@@ -44,6 +44,10 @@ package struct ClusterPlan: Hashable, Sendable {
   package var drain: Duration?
   /// How long a takeover is provisional, for a product that can; its default unless given.
   package var rideThrough: Duration?
+  /// The state hook of the first group. keepalived gets it only with `usesDefaults`.
+  package var hook: StateHook?
+  /// Whether that hook waits until a move is final, for a product that can.
+  package var hookWaits: Bool = false
   /// The heartbeat timeout; nil for the default.
   package var timeout: Duration?
   /// Whether the first group also has an IPv6 address, `Lab.virtualAddress6`.

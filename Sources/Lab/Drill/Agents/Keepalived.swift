@@ -96,21 +96,27 @@ package struct Keepalived: FailoverAgent {
   /// VRRP needs an instance for each address family.
   private static func minimalConfiguration(of host: Host, plan: ClusterPlan) -> String {
     let name: String = ClusterPlan.groupName(0)
-    var instances: [(String, String)] = [(name, "\(Lab.virtualAddress)/\(Lab.prefixLength)")]
-    if plan.hasIPv6 { instances.append((name + "-ipv6", Lab.virtualAddress6 + "/64")) }
-    return instances.map { name, address in
+    func instance(_ name: String, _ address: String, _ lines: [String]) -> String {
       """
       vrrp_instance \(name) {
         interface eth0
         virtual_router_id 1
         priority \(ClusterPlan.priorities[host.number])
+        \(plan.preempt ? "" : "nopreempt")
+        \(lines.joined(separator: "\n  "))
         virtual_ipaddress {
           \(address)
         }
       }
 
       """
-    }.joined()
+    }
+    let script: String = StateHook.path(on: host)
+    let hooks: [String] = plan.hook == nil ? [] : StateHook.states.map { "notify_\($0) \"\(script) \($0)\"" }
+    var text: String = hooks.isEmpty ? "" : "global_defs {\n  script_user root\n}\n"
+    text += instance(name, "\(Lab.virtualAddress)/\(Lab.prefixLength)", hooks)
+    if plan.hasIPv6 { text += instance(name + "-ipv6", Lab.virtualAddress6 + "/64", []) }
+    return text
   }
 
   private static func configuration(of host: Host, in lab: Lab, plan: ClusterPlan, check: String) -> String {

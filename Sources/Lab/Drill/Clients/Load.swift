@@ -77,11 +77,17 @@ package struct Load {
     case .checked(let addresses, let turns):
       count = Self.perAddress * addresses.count
       try start(Self.checkedProgram, ["\(Self.perKind)", "\(turns)"] + addresses, servedBy: cluster.hosts, in: cluster)
+      for (host, server) in zip(cluster.hosts, servers) {
+        try Files.write("\(server.pid)\n", to: Self.pidFile(on: host))
+      }
     case .web(let request, let count):
       self.count = count
       try start(Self.webProgram, [Lab.virtualAddress, request.rawValue, "\(count)"], servedBy: [], in: cluster)
     }
   }
+
+  /// The file with the pid of a host's server of the pattern `checked`. SIGHUP restarts that server.
+  static func pidFile(on host: Host) -> String { host.directory + "/load.pid" }
 
   /// The connections that have ended so far. The pattern `mixed` reports them only after `finish`.
   package var ends: [End] {
@@ -161,7 +167,9 @@ package struct Load {
   )
     throws(DrillError) where Plan.Net == Lab
   {
-    let (lab, log): (Lab, String) = (cluster.lab, "load-\(clients.count).log")
+    let lab: Lab = cluster.lab
+    // The pattern `web`, which starts no server, may run beside another one.
+    let log: String = hosts.isEmpty ? "web-clients.log" : "load-\(clients.count).log"
     let python: [String] = ["python3", "-c", Self.prelude + program]
     let started: [ChildProcess] = try hosts.map { (host: Host) throws(DrillError) in
       try Files.write("", to: "\(host.directory)/\(log)")

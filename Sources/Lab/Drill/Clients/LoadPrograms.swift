@@ -3,7 +3,7 @@
 extension Load {
   /// The start of every program. SIGUSR1 asks it to finish.
   static let prelude: String = """
-    import errno, heapq, itertools, random, resource, select, signal, socket, struct, sys, threading, time
+    import errno, heapq, itertools, os, random, resource, select, signal, socket, struct, sys, threading, time
     role, arguments, finishing = sys.argv[1], sys.argv[2:], []
     signal.signal(signal.SIGUSR1, lambda *_: finishing.append(True))
     def listen(port):
@@ -169,7 +169,12 @@ extension Load {
                 self.number, self.is_idle = self.number + 1, True
         def tick(self) -> None:
             if self.kind == "chatting" and self.is_idle: self.is_idle = not self.link.send(b"?")
+    def restart(*_) -> None:
+        # The new program keeps the pid and none of the sockets. A second signal must not kill it while it starts.
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        os.execv(sys.executable, sys.orig_argv)
     if role == "server":
+        signal.signal(signal.SIGHUP, restart)
         listener = listen(PORT)
         events.register(listener, select.EPOLLIN)
     else:

@@ -6,7 +6,8 @@ import Testbed
 
 extension ClusterPlan: ClusterSetup {
   package func launch(_ agent: any FailoverAgent, on host: Host, in lab: Lab) throws(DrillError) -> ChildProcess {
-    try agent.start(on: host, in: lab, plan: self)
+    try hook?.install(on: host)
+    return try agent.start(on: host, in: lab, plan: self)
   }
 }
 
@@ -55,6 +56,11 @@ extension Cluster where Plan == ClusterPlan {
     }
     guard inTime, hasSettled else {
       throw failure("start", agent.name, allDaemonsRun ? "\(alpha.name) does not come to hold the address" : "it ended")
+    }
+    if plan.hook != nil {
+      try require("the first hooks to have run") {
+        StateHook.runs(on: alpha).last == "master" && StateHook.runs(on: beta).last == "backup"
+      }
     }
     MonotonicClock.sleep(for: plan.interval + .milliseconds(300))
   }

@@ -52,6 +52,9 @@ extension Cluster where Plan == ClusterPlan {
     expect("alpha to be master again", every: .milliseconds(50)) { isAnswered(by: [alpha]) && isSettled }
   }
 
+  /// How often the state hook has run, on all hosts together.
+  package var hookRuns: Int { hosts.flatMap { StateHook.runs(on: $0) }.count }
+
   /// The hiccups that the successors have logged as ridden through.
   package var returns: Int { rideThroughEvents.count { $0["tookMilliseconds"] != nil } }
 

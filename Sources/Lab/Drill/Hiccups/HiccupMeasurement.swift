@@ -1,4 +1,4 @@
-// Measures how a short interruption of the master affects old and new connections, under Baton's and keepalived's defaults.
+// Measures how a short interruption affects old and new connections, under Baton and keepalived.
 
 import Base
 import Settings
@@ -6,26 +6,60 @@ import Testbed
 
 /// Measures the rows of `failover-drill measure hiccups`, each in a fresh lab.
 package struct HiccupMeasurement: Sendable {
-  /// The fault that hits the master.
+  /// A part of the measurement.
+  package enum Table: String, CaseIterable, Sendable {
+    /// How long new connections are not served during a hiccup.
+    case outages
+    /// How many open connections survive a `Disturbance`, and how many hooks run.
+    case connections
+    /// What a power failure costs.
+    case power
+
+    package var rows: [Row] {
+      switch self {
+      case .outages: [.stall, .pause, .blip, .timeout]
+      case .connections: Row.allCases.filter { Disturbance(rawValue: $0.rawValue) != nil }
+      case .power: [.powerOff]
+      }
+    }
+
+    package var setups: [HiccupSetup] {
+      switch self {
+      case .outages: [.defaults]
+      case .connections: [.defaults, .restartHook, .noPreempt]
+      case .power: [.defaults, .logHook, .startHook]
+      }
+    }
+  }
+
+  /// A fault. `Hiccup` and `Disturbance` describe the cases that have their names.
   package enum Row: String, CaseIterable, Sendable {
     case stall, pause, blip
     /// A pause that is shorter than `heartbeat.timeout`.
     case timeout
     case powerOff = "power-off"
+    case masterEgress = "master-egress"
+    case masterIngress = "master-ingress"
+    case standbyEgress = "standby-egress"
+    case standbyIngress = "standby-ingress"
+    case fullQueue = "full-queue"
   }
 
   package let agent: Baton
-  /// Another build of Baton, to compare the outage after a power failure with.
+  /// Another build of Baton, for the tables `connections` and `power`.
   package var baseline: Baton?
   /// keepalived at its defaults, where it is installed.
   package var keepalived: Keepalived?
   package var interval: Duration = ClusterSettings.defaultInterval
   package var rows: [Row] = Row.allCases
-  /// How long a stall, a pause and a blip last.
-  package var lengths: [Duration] = [.milliseconds(300), .seconds(1), .milliseconds(2_500)]
+  package var tables: [Table] = Table.allCases
+  package var setups: [HiccupSetup] = HiccupSetup.allCases
+  /// How long the hiccups last; nil for the usual lengths.
+  package var lengths: [Duration]?
   /// How many power failures each build goes through.
   package var runs: Int = 5
 
+  private static let timedLengths: [Duration] = [.milliseconds(300), .seconds(1), .milliseconds(2_500)]
   private static let timeout: Duration = .seconds(3)
   private static let pauseWithinTimeout: Duration = .milliseconds(2_400)
 
@@ -41,22 +75,61 @@ package struct HiccupMeasurement: Sendable {
   }
 
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    // Other programs on this machine must not add hiccups of their own.
-    Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
     var findings: [Finding] = []
-    for row in rows {
-      switch row {
-      case .stall: findings += try compare(.stall, workspace, narrate)
-      case .pause: findings += try compare(.pause, workspace, narrate)
-      case .blip: findings += try compare(.blip, workspace, narrate)
-      case .timeout: findings += try outlast(workspace, narrate)
-      case .powerOff:
-        let failure = PowerFailure(agent: agent, baseline: baseline, interval: interval, runs: runs)
-        findings += try failure.run(workspace: workspace, narrate: narrate)
+    for table in Table.allCases where tables.contains(table) {
+      let chosen: [HiccupSetup] = table.setups.filter { setups.contains($0) }
+      // Other programs must not add hiccups of their own, but labs side by side would stall each other at real-time priority.
+      Precedence.take(table == .connections ? 0 : Precedence.hosts)
+      for row in rows where table.rows.contains(row) && !chosen.isEmpty {
+        if table == .connections, let disturbance = Disturbance(rawValue: row.rawValue) {
+          findings += try count(disturbance, chosen, workspace, narrate)
+        } else if let hiccup = Hiccup(rawValue: row.rawValue) {
+          findings += try compare(hiccup, workspace, narrate)
+        } else if row == .timeout {
+          findings += try outlast(workspace, narrate)
+        } else {
+          for setup in chosen { findings += try cutPower(setup, workspace, narrate) }
+        }
       }
     }
     return findings
+  }
+
+  /// keepalived, unless it could not run the setup's hook on this machine.
+  private func yardstick(for setup: HiccupSetup, _ narrate: (String) -> Void) -> Keepalived? {
+    guard setup.hook != nil, keepalived?.obstacle(to: .serviceCrash) != nil else { return keepalived }
+    narrate("left out: keepalived cannot run its notify script in a user namespace")
+    return nil
+  }
+
+  private func count(
+    _ disturbance: Disturbance,
+    _ setups: [HiccupSetup],
+    _ workspace: Workspace,
+    _ narrate: (String) -> Void
+  ) throws(DrillError) -> [Finding] {
+    var entries: [KeptConnections.Entry] = []
+    for setup in setups {
+      entries.append((setup, .baton(agent)))
+      if let baseline { entries.append((setup, .baseline(baseline))) }
+      if let other = yardstick(for: setup, narrate) { entries.append((setup, .keepalived(other))) }
+    }
+    let usual: Duration = disturbance == .fullQueue ? .seconds(10) : .seconds(1)
+    var findings: [Finding] = []
+    for length in lengths ?? [usual] {
+      let kept = KeptConnections(disturbance: disturbance, length: length, interval: interval)
+      findings += try kept.run(entries, workspace: workspace, narrate: narrate)
+    }
+    return findings
+  }
+
+  private func cutPower(_ setup: HiccupSetup, _ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError)
+    -> [Finding]
+  {
+    let failure = PowerFailure(setup: setup, agent: agent, interval: interval, runs: runs)
+    guard setup == .startHook else { return try failure.run(beside: baseline, workspace: workspace, narrate: narrate) }
+    return try failure.timeService(beside: yardstick(for: setup, narrate), workspace: workspace, narrate: narrate)
   }
 
   private func compare(
@@ -69,7 +142,7 @@ package struct HiccupMeasurement: Sendable {
     let twoHosts: Duration = hiccup == .blip ? Scenario.partition.budget(interval: interval).twoHosts : .zero
     let budget = Budget(worst: detection + .milliseconds(20), twoHosts: twoHosts)
     var findings: [Finding] = []
-    for length in lengths {
+    for length in lengths ?? Self.timedLengths {
       let title: String = "\(hiccup.rawValue) \(length.readable)"
       let plan = ClusterPlan(interval: interval)
       findings += try measure(hiccup, for: length, agent, plan, workspace, narrate).map { outcome in

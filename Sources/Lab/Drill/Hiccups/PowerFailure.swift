@@ -4,10 +4,10 @@ import Base
 import Settings
 import Testbed
 
-/// Cuts the master's power several times, in turns with another build.
+/// Cuts the master's power several times. The contenders take turns, since the speed of the machine varies.
 struct PowerFailure {
+  let setup: HiccupSetup
   let agent: Baton
-  let baseline: Baton?
   let interval: Duration
   let runs: Int
 
@@ -22,29 +22,60 @@ struct PowerFailure {
     let told: Duration?
   }
 
-  func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var (own, other): ([Outcome], [Outcome]) = ([], [])
+  private var title: String { setup == .defaults ? "power-off" : "power-off, \(setup.rawValue)" }
+
+  /// Measures the outage of pings, and when the waiting clients are reset.
+  func run(beside baseline: Baton?, workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    var own: [Outcome] = []
+    var other: [Outcome] = []
     for run in 1...runs {
-      narrate("hiccups: power failure \(run) of \(runs)")
-      own.append(try measure(agent, workspace))
-      if let baseline { other.append(try measure(baseline, workspace)) }
+      narrate("hiccups: \(title), \(run) of \(runs)")
+      own.append(try measure(.baton(agent), workspace))
+      if let baseline { other.append(try measure(.baseline(baseline), workspace)) }
     }
     let allowed: Duration? = other.isEmpty ? nil : other.map(\.pingOutage).median + Self.noise
     var findings: [Finding] = [
-      Self.outage(of: own, "power-off", allowed: allowed),
-      Self.resets(of: own, "power-off", allowed: GroupSettings.defaultRideThrough + Self.bound),
+      Self.outage(own.map(\.pingOutage), "\(title), ping", allowed: allowed),
+      Self.resets(of: own, title, allowed: GroupSettings.defaultRideThrough + Self.bound),
     ]
     if let baseline {
-      let title: String = "power-off, \(baseline.name) \(try baseline.version())"
-      findings += [Self.outage(of: other, title, allowed: nil), Self.resets(of: other, title, allowed: nil)]
+      let subject: String = "\(title), \(baseline.name) \(try baseline.version())"
+      findings.append(Self.outage(other.map(\.pingOutage), "\(subject), ping", allowed: nil))
+      findings.append(Self.resets(of: other, subject, allowed: nil))
     }
     return findings
   }
 
-  private func measure(_ agent: Baton, _ workspace: Workspace) throws(DrillError) -> Outcome {
+  /// Measures how long new connections are not served, which includes the wait for a hook that starts the service.
+  func timeService(beside keepalived: Keepalived?, workspace: Workspace, narrate: (String) -> Void) throws(DrillError)
+    -> [Finding]
+  {
+    var contenders: [LoadContender] = [.baton(agent)]
+    if let keepalived { contenders.append(.keepalived(keepalived)) }
+    var outages: [[Duration]] = contenders.map { _ in [] }
+    for run in 1...runs {
+      narrate("hiccups: \(title), \(run) of \(runs)")
+      for turn in contenders.indices { outages[turn].append(try serviceOutage(contenders[turn], workspace)) }
+    }
+    return zip(contenders, outages).map { Self.outage($1, "\(title), \($0.name), new connections", allowed: nil) }
+  }
+
+  private func serviceOutage(_ contender: LoadContender, _ workspace: Workspace) throws(DrillError) -> Duration {
+    let plan: ClusterPlan = setup.plan(for: contender, interval: interval)
+    let cluster = try Cluster(agent: contender.agent, plan: plan, workspace: workspace, fallbackService: nil).settled()
+    defer { cluster.tearDown() }
+    try cluster.startClient()
+    // The fault comes at a random point between two advertisements.
+    MonotonicClock.sleep(for: Keepalived.defaultInterval.scaled(by: Double.random(in: 0..<1)))
+    try cluster.inject(.powerOff(cluster.alpha))
+    try cluster.require("beta's service to answer") { cluster.prober?.latestHost == cluster.beta.number }
+    return try cluster.finish().client.longestOutage
+  }
+
+  private func measure(_ contender: LoadContender, _ workspace: Workspace) throws(DrillError) -> Outcome {
     let (cluster, connections) = try Hiccup.loadedCluster(
-      agent: agent,
-      plan: ClusterPlan(interval: interval),
+      agent: contender.agent,
+      plan: setup.plan(for: contender, interval: interval),
       workspace: workspace
     )
     defer { cluster.tearDown() }
@@ -72,11 +103,10 @@ struct PowerFailure {
     )
   }
 
-  private static func outage(of outcomes: [Outcome], _ title: String, allowed: Duration?) -> Finding {
-    let outages: [Duration] = outcomes.map(\.pingOutage)
+  private static func outage(_ outages: [Duration], _ subject: String, allowed: Duration?) -> Finding {
     let worst: Duration = outages.max() ?? .zero
     return Finding(
-      subject: "\(title), ping",
+      subject: subject,
       measured: "outage \(outages.median.readable) in the median of \(outages.count), worst \(worst.readable)",
       budget: allowed.map { "median ≤ \($0.readable), the baseline's + \(noise.readable)" } ?? "",
       passed: allowed.map { outages.median <= $0 },

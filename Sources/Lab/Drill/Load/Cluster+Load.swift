@@ -45,16 +45,6 @@ extension Cluster where Plan == LoadSetup {
     return times
   }
 
-  /// The number that follows a word in the output of a command on alpha.
-  func number(after word: Substring, from command: String) throws(DrillError) -> Int {
-    let output: String = try lab.shell(on: alpha, command)
-    let words: [Substring] = output.split { !$0.isLetter && !$0.isNumber }
-    guard let number = words.drop(while: { $0 != word }).dropFirst().first.flatMap({ Int($0) }) else {
-      throw DrillError("read the output of", command, "no number follows \(word) in: \(output)")
-    }
-    return number
-  }
-
   private func startNginx(_ server: Server, on host: Host, limit: Int) throws(DrillError) -> ChildProcess {
     let additions: Server.NginxAdditions = try WebRequest.prepare(in: server.directory(on: host))
     let command: [String] = try server.nginxCommand("nginx", on: host, name: host.name, limit: limit, adding: additions)
@@ -90,5 +80,32 @@ extension Cluster where Plan == LoadSetup {
       throw DrillError("start", command[0], Files.tail(of: process.logPath, lines: 5).joined(separator: "\n"))
     }
     return process
+  }
+}
+
+extension Cluster {
+  /// The number that follows a word in the output of a command on alpha.
+  func number(after word: Substring, from command: String) throws(DrillError) -> Int {
+    let output: String = try lab.shell(on: alpha, command)
+    let words: [Substring] = output.split { !$0.isLetter && !$0.isNumber }
+    guard let number = words.drop(while: { $0 != word }).dropFirst().first.flatMap({ Int($0) }) else {
+      throw DrillError("read the output of", command, "no number follows \(word) in: \(output)")
+    }
+    return number
+  }
+
+  /// Limits each host's uplink to 10 Mbit/s, behind a queue that a few dozen downloads fill.
+  func shapeUplinks() throws(DrillError) {
+    let latency = Int(LoadSituation.queueLatency.milliseconds)
+    for host in hosts {
+      try lab.shell(on: host, "tc qdisc add dev eth0 root tbf rate 10mbit burst 32k latency \(latency)ms")
+    }
+  }
+
+  /// How many packets alpha's queue has dropped. Throws if it has never been full.
+  func queueDrops() throws(DrillError) -> Int {
+    let drops: Int = try number(after: "dropped", from: "tc -statistics qdisc show dev eth0")
+    guard drops > 0 else { throw failure("fill", "the uplink", "the queue never overflowed") }
+    return drops
   }
 }

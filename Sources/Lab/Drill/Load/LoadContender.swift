@@ -30,6 +30,8 @@ package enum LoadContender: Sendable {
     }
   }
 
+  var isJudged: Bool { if case .baton = self { true } else { false } }
+
   /// A row of the table. Only the judged programs have a budget.
   func finding(
     in situation: LoadSituation,
@@ -37,7 +39,7 @@ package enum LoadContender: Sendable {
     figures: [String: Double],
     budget: (text: String, isKept: Bool)? = nil
   ) -> Finding {
-    let judged: (text: String, isKept: Bool)? = if case .baton = self { budget } else { nil }
+    let judged: (text: String, isKept: Bool)? = isJudged ? budget : nil
     return Finding(
       subject: "\(situation.rawValue), \(name)",
       measured: measured,

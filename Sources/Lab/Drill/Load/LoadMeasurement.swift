@@ -1,7 +1,6 @@
 // Runs the rows of `failover-drill measure load`: those that count events side by side, and those that need the processor alone.
 
 import Base
-import Synchronization
 import Testbed
 
 /// Measures some contenders in front of real servers under traffic.
@@ -69,50 +68,24 @@ package struct LoadMeasurement: Sendable {
       for cluster in clusters { try cluster.startDaemons() }
       for cluster in clusters { try cluster.settle() }
     } catch {
-      Self.remove(clusters)
+      SideBySide.remove(clusters)
       throw error
     }
     return clusters
-  }
-
-  /// Leaves servers and clients to their lab, since `Cluster.tearDown` searches /proc several times for each.
-  private static func remove(_ clusters: [Cluster<LoadSetup>]) {
-    for cluster in clusters { _ = try? cluster.watch?.stop() }
-    for daemon in clusters.flatMap(\.orderedDaemons) { daemon.end() }
-    for cluster in clusters { cluster.lab.tearDown() }
   }
 
   private func sideBySide(_ situations: [LoadSituation], _ workspace: Workspace, _ report: (Finding) -> Void)
     throws(DrillError)
   {
     let clusters: [Cluster<LoadSetup>] = try prepare(situations, workspace)
-    defer { Self.remove(clusters) }
-    let findings = Mutex<[Int: Finding]>([:])
-    var workers: [Worker] = []
-    for (number, cluster) in clusters.enumerated() {
-      // Safe, since only the worker uses the cluster until it is joined.
-      nonisolated(unsafe) let run = TrafficRun(cluster: cluster, duration: duration)
-      // Clients that all started at once would stall the daemons.
-      MonotonicClock.sleep(for: .milliseconds(250))
-      workers.append(
-        try Worker { () throws(DrillError) in
-          let finding: Finding = try run.run()
-          findings.withLock { $0[number] = finding }
-        }
-      )
-    }
-    var failure: DrillError?
-    for (number, worker) in workers.enumerated() {
-      do throws(DrillError) { try worker.join() } catch { failure = failure ?? error }
-      if let finding = findings.withLock({ $0[number] }) { report(finding) }
-    }
-    if let failure { throw failure }
+    defer { SideBySide.remove(clusters) }
+    try SideBySide.run(clusters.map { TrafficRun(cluster: $0, duration: duration) }) { report($1) }
   }
 
   /// The contenders take turns, since the speed of the machine varies.
   private func throughput(_ situation: LoadSituation, _ workspace: Workspace) throws(DrillError) -> [Finding] {
     let clusters: [Cluster<LoadSetup>] = try prepare([situation], workspace)
-    defer { Self.remove(clusters) }
+    defer { SideBySide.remove(clusters) }
     let keepsAlive: Bool = situation == .keepAlive
     var rates: [[Double]] = clusters.map { _ in [] }
     for run in 0..<runs {
@@ -140,7 +113,7 @@ package struct LoadMeasurement: Sendable {
     throws(DrillError) -> Finding
   {
     let cluster = try Cluster(situation, contender, workspace: workspace)
-    defer { Self.remove([cluster]) }
+    defer { SideBySide.remove([cluster]) }
     for host in cluster.hosts where situation == .idleConntrack {
       try ConnectionMeasurement.dropInvalidPackets(in: host.namespace)
     }

@@ -31,6 +31,9 @@ package enum LoadSituation: String, CaseIterable, Sendable {
     case throughput, cpu
   }
 
+  /// How long a packet waits in the full queue of `uplink`.
+  static let queueLatency: Duration = .milliseconds(400)
+
   package var family: Family {
     switch self {
     case .nginxLong, .nginxShort, .haproxyLong, .haproxyShort: .full

@@ -5,7 +5,7 @@ import Glibc
 import Testbed
 
 /// One situation of the families `full`, `fullFails` and `busy`, in a cluster that has settled.
-struct TrafficRun {
+struct TrafficRun: CountingRun {
   let cluster: Cluster<LoadSetup>
   /// How long a service stays full. It also shortens the other waits.
   let duration: Duration
@@ -20,9 +20,7 @@ struct TrafficRun {
 
   /// - Throws: When the situation did not arise.
   func run() throws(DrillError) -> Finding {
-    for host in cluster.hosts where situation == .uplink {
-      try cluster.lab.shell(on: host, "tc qdisc add dev eth0 root tbf rate 10mbit burst 32k latency 400ms")
-    }
+    if situation == .uplink { try cluster.shapeUplinks() }
     let load = try Load(.web(situation.request, clients: situation.clients), in: cluster)
     if situation.family == .full { return try stayFull(load) }
     return situation == .uplink ? try congest(load) : try fail(load)
@@ -47,8 +45,7 @@ struct TrafficRun {
 
   private func congest(_ load: Load) throws(DrillError) -> Finding {
     MonotonicClock.sleep(for: min(duration, Self.longestCongestion))
-    let drops: Int = try cluster.number(after: "dropped", from: "tc -statistics qdisc show dev eth0")
-    try verify(drops > 0, else: "the queue never overflowed")
+    let drops: Int = try cluster.queueDrops()
     let figures: [String: Double] = ["queueDrops": Double(drops)]
     return try tally(load, moves: cluster.moves.count, "queue dropped \(drops)", figures, budget: "no loss") {
       $0.broken + $0.open == 0
