@@ -1,7 +1,9 @@
-// Tests open connections when the master of a real pair is interrupted briefly, and when it does not return.
+// Tests open connections and hooks when a host of a real pair is interrupted briefly, and when the master does not return.
 
 import Base
+import Control
 import Drill
+import FoundationEssentials
 import Glibc
 import Settings
 import Testbed
@@ -67,6 +69,100 @@ struct RideThroughTests {
       MonotonicClock.sleep(for: Self.rideThrough)
       expectAllToFinish(cluster, connections)
       #expect(cluster.finalMoves == 0)
+    }
+  }
+
+  /// The timeout is fixed, so that one hiccup does not hide the next.
+  private func restartWhenFinal(_ plan: inout ClusterPlan) {
+    plan.fixTimeout()
+    plan.hook = .restartsService
+    plan.hookWaits = true
+  }
+
+  private func expectNoHarm(_ cluster: Cluster<ClusterPlan>, _ connections: Load, from faults: () throws -> Void) throws
+  {
+    let hooks = cluster.hookRuns
+    try faults()
+    // A hook or a reset that still waited would come only now.
+    MonotonicClock.sleep(for: Self.rideThrough)
+    expectAllToFinish(cluster, connections)
+    #expect(cluster.hookRuns == hooks, "\(cluster.report)")
+  }
+
+  @Test("Without preemption too, a master that is not heard for a while gets the group back with its connections")
+  func unheard() throws {
+    try withCluster({ $0.preempt = false }) { cluster, connections in
+      try Disturbance.masterEgress.strike(cluster, for: Self.rideThrough / 2)
+      awaitReturn(number: 1, after: "the cut", cluster)
+      expectAllToFinish(cluster, connections)
+    }
+  }
+
+  @Test("A hook that waits runs for no hiccup of either host, but does run after a power failure")
+  func waitingHook() throws {
+    try withCluster(restartWhenFinal) { cluster, connections in
+      try expectNoHarm(cluster, connections) {
+        try Disturbance.stall.strike(cluster, for: .seconds(1))
+        awaitReturn(number: 1, after: "the stall", cluster)
+        try cluster.inject(.powerOff(cluster.beta), for: Self.rideThrough / 2)
+        cluster.awaitReturn()
+      }
+      try cluster.inject(.powerOff(cluster.alpha))
+      cluster.expect("beta's hook") { StateHook.runs(on: cluster.beta).last == "master" }
+    }
+  }
+
+  @Test("While the standby is off, the master's stalls run no hook and break no connection")
+  func standbyOff() throws {
+    try withCluster(restartWhenFinal) { cluster, connections in
+      try cluster.stop(cluster.beta)
+      try expectNoHarm(cluster, connections) {
+        for _ in 0..<2 {
+          try Disturbance.stall.strike(cluster, for: .seconds(1))
+          cluster.expect([cluster.alpha])
+        }
+      }
+    }
+  }
+
+  @Test("A standby that was cut off for long causes no outage and no hook on the master", arguments: [true, false])
+  func standbyCutOff(hookWaits: Bool) throws {
+    func change(_ plan: inout ClusterPlan) {
+      restartWhenFinal(&plan)
+      plan.hookWaits = hookWaits
+    }
+    try withCluster(change) { cluster, connections in
+      let baton = try Baton(directory: BatonTests.programs)
+      let command = [baton.tool, "report", "--json", "--since", "\(Timestamp.now)", "--runtime-directory"]
+      let hooks = StateHook.runs(on: cluster.alpha)
+      try cluster.inject(.powerOff(cluster.beta))
+      MonotonicClock.sleep(for: Self.rideThrough * 2)
+      #expect(try baton.client(of: cluster.beta).status().groups.first?.state == .master)
+      try cluster.heal()
+      cluster.awaitReturn()
+      MonotonicClock.sleep(for: Self.rideThrough)
+      expectAllToFinish(cluster, connections)
+      #expect(StateHook.runs(on: cluster.alpha) == hooks)
+      for host in cluster.hosts {
+        let text = try Tool.run(command + [baton.runtimeDirectory(of: host)])
+        let reports = try JSONDecoder().decode([AvailabilityReport].self, from: Data(text.utf8))
+        #expect(reports.map(\.outages.count) == [0], "\(host.name): \(text)")
+      }
+    }
+  }
+
+  @Test("A stall of the standby does not delay its takeover from a calm master")
+  func standbyStalled() throws {
+    try withCluster { cluster, _ in
+      let stall = BatonTests.interval * 7
+      try cluster.inject(.freeze(cluster.beta), for: stall)
+      cluster.awaitReturn()
+      // A timeout that adapted to the stall would be in force by then, and longer than the stall.
+      MonotonicClock.sleep(for: BatonTests.interval * 3)
+      try cluster.inject(.powerOff(cluster.alpha))
+      let failure = MonotonicClock.now
+      cluster.expect([cluster.beta])
+      #expect(MonotonicClock.now - failure < stall, "\(cluster.report)")
     }
   }
 
