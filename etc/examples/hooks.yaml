@@ -21,6 +21,8 @@ groups:
         interval: 5s
         timeout: 2s               # then its process group is killed
 
+    # Hooks that promote, mount, or stop what must not run twice must not wait.
+    run-hooks: at-once            # the default
     hooks:
       # These run after the change, one at a time, and delay no move. The event is in $BATON_* and, as JSON,
       # on standard input.
@@ -33,3 +35,12 @@ groups:
       before-promote: { command: [/etc/baton/fence], timeout: 5s }
       user: root                  # the default
       timeout: 10s                # the default
+
+  proxy:
+    virtual-addresses: [192.0.2.20/24 on eth0]
+    priority: { alpha: 150, beta: 100 }
+    # Hooks that notify or restart can wait until a move is final. A hiccup then runs none, and breaks no connection.
+    run-hooks: when-final
+    hooks:
+      master: [/usr/bin/systemctl, restart, haproxy]
+      fault: [/usr/lib/baton/mail-hook, ops@example.org]

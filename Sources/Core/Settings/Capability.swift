@@ -86,8 +86,8 @@ extension GroupSettings {
 
   package var isResetting: Bool { resetsConnections && supports(.reset) && !virtualAddresses.isEmpty }
 
-  /// Whether moving twice is harmless: no hook or provider acts on a move, and the file does not ask for few of them.
-  package var mayMoveTwice: Bool { hooks.isEmpty && !has(.provider) && preempt }
+  /// Whether moving twice is harmless: no hook or provider acts on a move before it is final.
+  package var mayMoveTwice: Bool { (hooks.isEmpty || runHooks == .whenFinal) && !has(.provider) }
 
   /// Why the group cannot ride through a hiccup; nil if it can.
   package func obstacleToRideThrough(isGated: Bool) -> String? {

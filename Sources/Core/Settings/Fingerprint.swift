@@ -49,6 +49,7 @@ extension ClusterSettings {
       OptionalField("reset-connections", false, isUsed: !group.resetsConnections),
       OptionalField("drain", delivery.drainOrOverlap ?? .zero, isUsed: delivery.drainOrOverlap != nil),
       OptionalField("ride-through", group.rideThrough, isUsed: !group.isRideThroughDefault),
+      OptionalField("run-hooks", group.runHooks.rawValue, isUsed: group.runHooks != .atOnce),
       OptionalField("health-port", Int(delivery.healthPort ?? 0), isUsed: delivery.healthPort != nil),
       OptionalField("track", Unordered(Array(group.untracked)), isUsed: !group.untracked.isEmpty),
       // Each has one text.

@@ -82,6 +82,15 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var availabilityTarget: Double?
   /// The programs that hear of changes or are asked before them.
   package var hooks: [Hook: HookCommand] = [:]
+  package var runHooks: RunHooks = .atOnce
+
+  /// When the state hooks run.
+  package enum RunHooks: String, Hashable, Sendable, CaseIterable, Codable {
+    /// At every change of state.
+    case atOnce = "at-once"
+    /// Only when a move is final, so that a hiccup runs none.
+    case whenFinal = "when-final"
+  }
 
   package init(
     name: String,

@@ -53,6 +53,7 @@ extension GroupSettings {
     keys.compare("require", \.rule)
     keys.compare("when-all-fail", \.whenAllFail)
     keys.compare("hooks", \.hooks)
+    keys.compare("run-hooks", \.runHooks)
     keys.compare("routes", \.routes)
     keys.compare("rules", \.rules)
     keys.compare("services", \.services)

@@ -122,6 +122,7 @@ struct DraftGroup {
   var availabilityTarget: Double?
   var provider: DraftProvider?
   var hooks: [Hook: HookCommand]
+  var runHooks: Located<GroupSettings.RunHooks>?
 }
 
 /// One entry of `priority:`.

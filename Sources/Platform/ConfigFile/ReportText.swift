@@ -209,6 +209,11 @@ extension ConfigurationReport.Group {
         "  hiccup    a master that is back within \(settings.rideThrough.readable) gets the group and keeps its connections"
       )
     }
+    if settings.runHooks == .whenFinal {
+      lines.append(
+        "            it runs no state hook; after a power failure, `master` runs \(settings.rideThrough.readable) after the VIPs move"
+      )
+    }
     if let port: UInt16 = settings.delivery.healthPort {
       lines.append("  balancer  TCP port \(port) answers on the master alone, until its lease ends")
     }

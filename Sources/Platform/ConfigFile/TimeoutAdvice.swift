@@ -31,12 +31,23 @@ package struct TimeoutAdvice {
 
   /// The advice for groups with hooks that could ride through a hiccup instead; nil if there is no such group.
   package static func alternative(for settings: ClusterSettings) -> String? {
-    let names: [String] = settings.groups.filter {
+    let groups: [GroupSettings] = settings.groups.filter {
       $0.rideThrough == .zero && !$0.hooks.isEmpty && $0.obstacleToRideThrough(isGated: settings.isGated) == nil
-    }.map(\.name)
-    guard !names.isEmpty else { return nil }
-    return "if the hooks of \(abridged(names, to: mostNamed)) are harmless to repeat, "
-      + "`ride-through: \(DurationText.format(GroupSettings.defaultRideThrough))` keeps connections without a longer timeout"
+    }
+    guard !groups.isEmpty else { return nil }
+    let sentences: [String] = groups.map(remedy(for:)).uniqued().map { (text: String) -> String in
+      let names: [String] = groups.filter { remedy(for: $0) == text }.map(\.name)
+      return "if the hooks of \(abridged(names, to: mostNamed)) \(text) keeps connections without a longer timeout"
+    }
+    return sentences.joined(separator: "; ")
+  }
+
+  /// The condition on a group's hooks, and the keys that then give it ride-through.
+  private static func remedy(for group: GroupSettings) -> String {
+    let rideThrough: String = "`ride-through: \(DurationText.format(GroupSettings.defaultRideThrough))`"
+    if group.hooks.keys.contains(where: \.isAwaited) { return "are harmless to repeat, \(rideThrough)" }
+    let isKeyEnough: Bool = group.isRideThroughDefault && group.delivery.provider == nil
+    return "only notify or restart, `run-hooks: when-final`" + (isKeyEnough ? "" : " with \(rideThrough)")
   }
 
   package static func timeout(for settings: ClusterSettings) -> Duration {

@@ -11,6 +11,8 @@ struct IsMaster: ParsableCommand {
       anycast group every serving node is master. With any other, this runs a cron job on one host only:
 
         baton is-master web && /usr/local/bin/nightly-report
+
+      With `run-hooks: when-final`, a node that has taken over counts as master only once the takeover is final.
       """
   )
 
@@ -27,6 +29,8 @@ struct IsMaster: ParsableCommand {
       // That would say that another node is master.
       throw Exit.noAnswer
     }
-    guard report.groups.first?.state == .master else { throw Exit.failed }
+    guard let own = report.groups.first, own.state == .master, own.rideThrough?.hooksWait != true else {
+      throw Exit.failed
+    }
   }
 }

@@ -79,7 +79,7 @@ struct DaemonConnectionTests {
 
   @Test("So does an agent that is stopped or killed", arguments: [SIGTERM, SIGKILL])
   func end(signal: Int32) throws {
-    try withPair { pair in
+    try withPair({ $0.allowsRideThrough = false }) { pair in
       let connections: [Connection] = try connect(pair, from: Self.namespaces(pair))
       if signal == SIGTERM {
         try pair.end(pair.alpha, by: signal)

@@ -16,6 +16,7 @@ extension BatonTests {
     func agentKilled() throws {
       var plan = DaemonPlan()
       plan.preempt = false
+      plan.allowsRideThrough = false
       try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         let agent = try pair.agent(of: alpha)
@@ -62,6 +63,7 @@ extension BatonTests {
     func agentHung() throws {
       var plan = DaemonPlan()
       plan.preempt = false
+      plan.allowsRideThrough = false
       try Cluster.settled(plan) { pair in
         let agent = try pair.agent(of: pair.alpha)
         kill(agent, SIGSTOP)

@@ -32,6 +32,8 @@ struct DaemonPlan: BatonSetup {
   /// In the order of the hosts.
   var priorities = [200, 100]
   var preempt = true
+  /// Off for a test that needs a takeover to be final at once.
+  var allowsRideThrough = true
   /// How long a planned move waits for open connections, such as `30s`.
   var drain: String?
   var healthPort: Int?
@@ -77,7 +79,7 @@ struct DaemonPlan: BatonSetup {
         \(group):
           \(virtual.isEmpty ? "" : "virtual-addresses: [ \(virtual.joined(separator: ", ")) ]")
           priority: { \(ranks.joined(separator: ", ")) }
-          preempt: \(preempt)
+          preempt: \(preempt)\(allowsRideThrough ? "" : "\n    ride-through: 0s")
       \(drain.map { "    drain: \($0)\n    safety: available" } ?? "")
       \(healthPort.map { "    health-port: \($0)" } ?? "")
       \(routes.isEmpty ? "" : "    routes: [ \(Self.quoted(routes)) ]")

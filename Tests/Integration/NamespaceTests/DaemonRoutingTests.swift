@@ -101,6 +101,7 @@ extension BatonTests {
     func leftovers() throws {
       var plan = Self.plan
       plan.preempt = false
+      plan.allowsRideThrough = false
       try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         try pair.ip(alpha.namespace, "route", "add", "10.9.0.0/16", "via", "10.77.0.9", "proto", "66")

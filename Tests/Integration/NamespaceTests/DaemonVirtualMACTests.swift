@@ -103,6 +103,7 @@ extension BatonTests {
     func silence() throws {
       var plan = Self.plan
       plan.preempt = false
+      plan.allowsRideThrough = false
       try Cluster.settled(plan) { pair in
         let (alpha, beta) = (pair.alpha, pair.beta)
         try pair.end(alpha, by: SIGKILL)

@@ -1,4 +1,4 @@
-// `ride-through` and `heartbeat.timeout`: their defaults, where they are refused, and what is advised.
+// `ride-through`, `run-hooks` and `heartbeat.timeout`: their defaults, where they are refused, and what is advised.
 
 import Base
 import ConfigFile
@@ -27,6 +27,8 @@ private func complaint(_ keys: String = "", top: String = "") -> String {
 }
 
 private let vrrp = ", protocol: vrrp, virtual-router: 51"
+private let hook = ", hooks: { master: /bin/true }"
+private let whenFinal = ", run-hooks: when-final"
 
 @Suite struct HiccupKeyTests {
   @Test func `ride-through is on by default, and only an explicit one changes the fingerprint`() throws {
@@ -38,7 +40,7 @@ private let vrrp = ", protocol: vrrp, virtual-router: 51"
     #expect(TimeoutAdvice(files[0]) == nil)
   }
 
-  @Test(arguments: [", preempt: false", ", hooks: { master: /bin/true }", ", provider: [/bin/cloud]"])
+  @Test(arguments: [hook, hook + ", run-hooks: at-once", ", provider: [/bin/cloud]"])
   func `side effects turn the default off, and a timeout is advised`(keys: String) throws {
     let file = try read(keys)
     #expect(file.settings.groups[0].rideThrough == .zero)
@@ -48,10 +50,52 @@ private let vrrp = ", protocol: vrrp, virtual-router: 51"
   }
 
   @Test(arguments: [("", true), (", preempt: false", true), (vrrp, false), (", direct-return: true", false)])
-  func `hooks get ride-through as the alternative wherever it is accepted`(keys: String, isNamed: Bool) throws {
+  func `hooks get when-final as the alternative wherever it is accepted`(keys: String, isNamed: Bool) throws {
     let lines = ConfigurationReport(try read(keys + ", hooks: { master: /bin/true }")).lines
     #expect(lines.contains { $0.contains("heartbeat: { timeout:") })
-    #expect(lines.contains { $0.contains("harmless to repeat, `ride-through: 3s`") } == isNamed)
+    #expect(lines.contains { $0.contains("only notify or restart, `run-hooks: when-final` keeps") } == isNamed)
+  }
+
+  @Test(
+    arguments: [
+      (", hooks: { before-promote: /bin/true }", "harmless to repeat, `ride-through: 3s` keeps"),
+      (hook + ", provider: [/bin/cloud]", "`run-hooks: when-final` with `ride-through: 3s`"),
+      (hook + ", ride-through: 0s", "`run-hooks: when-final` with `ride-through: 3s`"),
+    ] as [(String, String)]
+  )
+  func `when-final alone is not advised where it would be refused`(keys: String, advice: String) throws {
+    let settings = try read(keys).settings
+    #expect(TimeoutAdvice.alternative(for: settings)?.contains(advice) == true)
+  }
+
+  @Test(arguments: [", preempt: false", hook + whenFinal])
+  func `ride-through stays on where a hiccup has no side effect`(keys: String) throws {
+    let file = try read(keys)
+    #expect(file.settings.groups[0].rideThrough == .seconds(3))
+    #expect(TimeoutAdvice(file.settings) == nil)
+    #expect(ConfigurationReport(file).lines.contains { $0.contains("runs no state hook") } == keys.contains(whenFinal))
+  }
+
+  @Test func `at-once is the default, and when-final changes the fingerprint`() throws {
+    let files = try ["", ", run-hooks: at-once", whenFinal].map { try read(hook + $0).settings }
+    #expect(files[0].groups == files[1].groups)
+    #expect(files[0].fingerprint != files[2].fingerprint)
+    #expect(complaint(", run-hooks: later").contains("expected `at-once` or `when-final`"))
+  }
+
+  @Test(arguments: [
+    (", ride-through: 0s", "`ride-through: 0s` turns off"),
+    (", provider: [/bin/cloud]", "off by default with `provider`"),
+    (", hooks: { before-promote: /bin/true }", "cannot delay `before-promote`"),
+    (", ride-through: 3s, hooks: { before-release: /bin/true }", "cannot delay `before-release`"),
+  ])
+  func `when-final is refused without ride-through or with an awaited hook`(keys: String, cause: String) {
+    #expect(complaint(keys + whenFinal).contains(cause))
+    #expect(complaint(keys + ", run-hooks: at-once") == "")
+  }
+
+  @Test func `a provider with an explicit ride-through may have when-final`() {
+    #expect(complaint(", provider: [/bin/cloud], ride-through: 3s" + whenFinal) == "")
   }
 
   @Test(arguments: [
@@ -61,6 +105,7 @@ private let vrrp = ", protocol: vrrp, virtual-router: 51"
   ])
   func `it is refused where it cannot work`(keys: String, top: String, cause: String) throws {
     #expect(complaint(keys + ", ride-through: 1s", top: top).contains(cause))
+    #expect(complaint(keys + whenFinal, top: top).contains(cause))
     #expect(try read(keys, top: top).settings.groups[0].rideThrough == .zero)
     #expect(complaint(keys + ", ride-through: 0s", top: top) == "")
   }

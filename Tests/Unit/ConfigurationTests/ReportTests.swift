@@ -75,9 +75,6 @@ func `a probe's failure has the effect that its weight allows`(
       Failover    host crash, power loss: outage of 81 ms to 181 ms, plus a few ms to move the VIPs
                   agent killed: a few ms, because the guardian (watchdog process) notifies the peers
                   stop, handover, failed probe, failback: immediate handover, without a detection delay
-      Hiccups     ride-through is off for web: on a calm host, a stall of 175 ms causes a failover
-                  with `heartbeat: { timeout: 3s }` a shorter hiccup moves nothing, \
-      and a host's death takes that long to detect
       Lease       a dead or hung master is fenced within 179 ms of its last heartbeat, and no standby takes
                   over before 181 ms (margin 2 ms); a heartbeat may be 72 ms late
                   if agent and guardian both die, the kernel removes the VIPs within 3.7 s
@@ -90,6 +87,7 @@ func `a probe's failure has the effect that its weight allows`(
         master    alpha, priority 200
         standby   beta, priority 100
         failback  never: the current master keeps the group (preempt: false)
+        hiccup    a master that is back within 3 s gets the group and keeps its connections
         probe     http: GET http://127.0.0.1:80/health, every 1 s
                   fails at once when its persistent connection breaks, within 2.1 s on errors, \
       within 3.1 s on timeouts

@@ -77,6 +77,11 @@ struct CommandLineTests {
     var status = Samples.status
     status.groups = [Samples.web]
     #expect(try ask(.status(status)) == 0)
+    for waits in [true, false] {
+      status.groups[0].rideThrough = .init(limit: .seconds(3), provisionalFor: "beta", barred: nil, hooksWait: waits)
+      let expected: Int32 = waits ? 1 : 0
+      #expect(try ask(.status(status)) == expected)
+    }
     for state in [GroupReport.State.backup, .fault, .initial] {
       status.groups[0].state = state
       #expect(try ask(.status(status)) == 1)

@@ -80,6 +80,13 @@ import Testing
     #expect(group.moveNotes.count { $0.hasSuffix("; beta cannot take over now: \(reason)") } == 3)
   }
 
+  @Test(arguments: [true, false])
+  func `a provisional takeover says whether its hooks wait`(waits: Bool) {
+    var group = Samples.web
+    group.rideThrough = RideThroughReport(limit: .seconds(3), provisionalFor: "beta", barred: nil, hooksWait: waits)
+    #expect(group.moveNotes.contains("the hooks wait until the takeover is final") == waits)
+  }
+
   @Test func `a barred or damped node of lower rank has no failback to wait for`() {
     var group = Samples.web
     group.rideThrough = RideThroughReport(limit: .seconds(3), provisionalFor: nil, barred: "beta")

@@ -12,6 +12,8 @@ import Testing
     ("heartbeat: { timeout: 3s }", "0.2.0", "heartbeat.timeout"), ("heartbeat: { timeout: 3s }", "0.3.0", nil),
     ("groups: { web: { ride-through: 0s } }", "0.1.0", "ride-through"), ("heartbeat: { interval: 1s }", "0.1.0", nil),
     ("groups: { web: { ride-through: 0s } }", "0.10.0", nil),
+    ("groups: { web: { run-hooks: at-once } }", "0.4.0", "run-hooks"),
+    ("groups: { web: { run-hooks: when-final } }", "0.5.0", nil),
     ("groups: { web: { probes: { a: { http: x, debounce: 1s } } } }", "0.3.0", "debounce (of this kind of probe)"),
     ("groups: { web: { probes: { a: { http: x, when-full: fail } } } }", "0.4.0", "when-full"),
     ("groups: { web: { probes: { a: { http: x, when-full: keep } } } }", "0.5.0", nil),

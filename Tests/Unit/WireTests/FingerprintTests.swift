@@ -151,6 +151,7 @@ struct FingerprintTests {
         "resetsConnections": { $0.resetsConnections = false },
         "rideThrough": { ($0.rideThrough, $0.isRideThroughDefault) = (.seconds(5), false) },
         "isRideThroughDefault": { $0.isRideThroughDefault = false },
+        "runHooks": { $0.runHooks = .whenFinal },
         "formerPolicy": { $0.formerPolicy = .init(preempt: false, whenAllFail: .keep) },
         "hooks": { $0.hooks = [.master: command, .beforeRelease: command] },
       ],

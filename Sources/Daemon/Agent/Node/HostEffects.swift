@@ -179,9 +179,16 @@ final class HostEffects {
 
   /// Dequeues pending `master` hooks once this node has given up a group. The next state's hook cannot trigger that,
   /// since it may not exist or may wait for a drain.
+  ///
+  /// With `run-hooks: when-final` they stay until that hook is due, because a master that is back from a hiccup does not
+  /// queue its hook again.
   private func skipStaleHooks(after effect: Effect, for driver: NodeDriver) {
     switch effect {
-    case .journal(.transition(let group, .master, _, _, _)): services.hooks.skipMasterHooks(of: WireID(name: group))
+    case .journal(.transition(let group, .master, _, _, _)):
+      let id = WireID(name: group)
+      if driver.settings(of: id)?.runHooks != .whenFinal { services.hooks.skipMasterHooks(of: id) }
+    case .notifyHook(let group, let transition) where transition.from == .master && transition.to != .master:
+      services.hooks.skipMasterHooks(of: group)
     // A group that a reload removes ends without a transition.
     case .removeAddresses(let group, _, _) where driver.settings(of: group) == nil:
       services.hooks.skipMasterHooks(of: group)

@@ -75,7 +75,8 @@ extension Snapshot {
     return RideThroughReport(
       limit: group.settings.rideThrough,
       provisionalFor: displaced?.isBarred == false ? name : nil,
-      barred: displaced?.isBarred == true ? name : nil
+      barred: displaced?.isBarred == true ? name : nil,
+      hooksWait: displaced?.isBarred == false && group.settings.runHooks == .whenFinal
     )
   }
 

@@ -139,6 +139,7 @@ struct ConsistencyCheck {
     settings.resetsConnections = group.resetsConnections
     settings.availabilityTarget = group.availabilityTarget
     settings.hooks = group.hooks
+    settings.runHooks = group.runHooks?.value ?? .atOnce
     settings.handoverOnly = Set(group.mode.handoverOnly.map(\.value))
     if !settings.supports(.quorum) { (settings.safety, settings.isSafetyDefault) = (.available, true) }
     if !settings.supports(.keepUnhealthy) { settings.whenAllFail = .drop }

@@ -65,7 +65,8 @@ extension Reader where Value == DraftGroup {
         healthPort: map.located("health-port", .healthPort),
         availabilityTarget: map.optional("availability-target", .percentage),
         provider: provider,
-        hooks: map.optional("hooks", .hooks) ?? [:]
+        hooks: map.optional("hooks", .hooks) ?? [:],
+        runHooks: map.located("run-hooks", .runHooks)
       )
     }
   }

@@ -1,5 +1,6 @@
 // `hooks:`, the programs that hear of a group's changes or are asked before them.
 
+import Base
 import Settings
 
 package enum HookDefaults {
@@ -19,6 +20,20 @@ extension Reader where Value == [Hook: HookCommand] {
         hooks[hook] = map.optional(hook.rawValue, .hook(by: user, within: timeout))
       }
       return hooks
+    }
+  }
+}
+
+extension Reader where Value == GroupSettings.RunHooks {
+  static var runHooks: Reader {
+    scalar("`at-once` or `when-final`") { (text) throws(UnreadableText) in
+      guard let value = GroupSettings.RunHooks(rawValue: text) else {
+        throw UnreadableText(
+          "expected `at-once` or `when-final`, found \(quoted(text))",
+          "`at-once` runs the state hooks at every change, `when-final` runs none for a hiccup"
+        )
+      }
+      return value
     }
   }
 }

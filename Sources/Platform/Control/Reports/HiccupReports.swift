@@ -52,10 +52,14 @@ package struct RideThroughReport: Codable, Hashable, Sendable {
   @Nullable package var provisionalFor: String?
   /// The node that does not get the group back, since its agent has died three times in five minutes.
   @Nullable package var barred: String?
+  /// Whether the state hooks wait until the present takeover is final; nil from a daemon before 0.5.0.
+  @Nullable package var hooksWait: Bool?
 
-  package init(limit: Duration, provisionalFor: String?, barred: String?) {
+  package init(limit: Duration, provisionalFor: String?, barred: String?, hooksWait: Bool = false) {
     limitMilliseconds = limit.nanoseconds / 1_000_000
-    (self.provisionalFor, self.barred) = (provisionalFor, barred)
+    self.provisionalFor = provisionalFor
+    self.barred = barred
+    self.hooksWait = hooksWait
   }
 
   package var limit: Duration { .milliseconds(limitMilliseconds) }
@@ -82,9 +86,9 @@ extension GroupReport {
   package var rideThroughNotes: [String] {
     guard let rideThrough else { return [] }
     if let node = rideThrough.provisionalFor {
-      return [
+      let note: String =
         "the takeover is provisional: \(node) keeps its connections if it is back within \(rideThrough.limit.readable)"
-      ]
+      return rideThrough.hooksWait == true ? [note, "the hooks wait until the takeover is final"] : [note]
     }
     guard let node = rideThrough.barred, wouldFailBack(to: node) else { return [] }
     return [

@@ -23,6 +23,9 @@ enum NewKeys {
       probes(of: tree).contains { $0["debounce"] != nil && $0["process"] == nil && $0["interface"] == nil }
     },
     Key(name: "when-full", since: Version(0, 5, 0)) { tree in probes(of: tree).contains { $0["when-full"] != nil } },
+    Key(name: "run-hooks", since: Version(0, 5, 0)) { tree in
+      tree["groups"]?.entries.contains { $0.value["run-hooks"] != nil } ?? false
+    },
   ]
 
   private static func probes(of tree: ConfigurationTree) -> [ConfigurationTree] {

@@ -13,6 +13,8 @@ groups:
     virtual-addresses: [192.0.2.10/24 on eth0]
     priority: { alpha: 200, beta: 100 }
     ride-through: 7s
+    run-hooks: when-final
+    hooks: { master: /bin/true }
     probes:
       redis: { redis: 127.0.0.1:6379, tls: true, verify: false }
       http: { http: "http://127.0.0.1/", debounce: 2s }
