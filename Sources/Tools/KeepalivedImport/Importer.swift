@@ -10,7 +10,7 @@ import Base
 package struct Import: Sendable {
   /// Baton's file. With mistakes, it lacks what could not be read.
   package let text: String
-  /// The same without `heartbeat.timeout`.
+  /// The same without `heartbeat.timeout`, and with `run-hooks: when-final` in each group that has hooks.
   package let fastText: String
   /// The average outages after a power failure under keepalived, for each instance and each of its possible masters.
   package let keepalivedOutages: [Duration]
@@ -82,6 +82,7 @@ extension Import {
     text = builder.cluster.text
     var fast: ClusterFile = builder.cluster
     fast.timeout = nil
+    for index in fast.groups.indices { fast.groups[index].hooksWait = !fast.groups[index].hooks.isEmpty }
     fastText = fast.text
     keepalivedOutages = builder.takeovers.map(\.outage)
     nodes = list.hosts.map(\.name)

@@ -22,25 +22,32 @@ private func speed(_ groups: [String], fast: Bool, timeout: String = "2740ms") t
 }
 
 private let hooks = ", hooks: { master: /bin/true }"
+private let balanced = ", direct-return: true"
 
 @Test(arguments: [
   ("", false, "costs about 2.7 s (keepalived: 3.1 s), or 0.2 s if you import with `--fast`"),
   ("", true, "With `--fast`, a power failure costs about 0.2 s instead of 2.7 s"),
-  (hooks, false, "costs about 2.7 s (keepalived: 3.1 s); `--fast` lists the obstacles to 0.2 s"),
-  (hooks, true, "costs about 2.7 s (keepalived: 3.1 s), not 0.2 s: `--fast` has kept the timeout"),
+  (hooks, false, "or 0.2 s if you import with `--fast`"),
+  (hooks, true, "With `--fast`, a power failure costs about 0.2 s instead of 2.7 s"),
+  (", preempt: false", true, "With `--fast`, a power failure costs about 0.2 s instead of 2.7 s"),
+  (balanced, false, "costs about 2.7 s (keepalived: 3.1 s); `--fast` lists the obstacles to 0.2 s"),
+  (balanced, true, "costs about 2.7 s (keepalived: 3.1 s), not 0.2 s: `--fast` has kept the timeout"),
 ])
 private func `the last line of an import names both times`(keys: String, fast: Bool, line: String) throws {
   let speed = try speed([keys], fast: fast)
   #expect(speed.lines.last?.contains(line) == true && speed.lines.allSatisfy { $0.count <= 100 })
-  #expect((speed.written.timeout == nil) == (fast && keys.isEmpty))
+  #expect((speed.written.timeout == nil) == (fast && keys != balanced))
+  #expect(speed.lines.contains { $0.contains("promotes, mounts, or stops") } == (fast && keys == hooks))
 }
 
 @Test func `one group without ride-through keeps the timeout, and each is named with its obstacle`() throws {
-  let speed = try speed(["", hooks, ", preempt: false", ", direct-return: true", hooks], fast: true)
+  let speed = try speed(["", hooks, ", preempt: false", balanced, balanced + hooks], fast: true)
   let text = speed.lines.joined(separator: "\n")
-  #expect(!speed.omitsTimeout && !text.contains("g0"))
-  #expect(text.contains("g1, g4: its hooks") && text.contains("g2: it has `preempt: false`"))
-  #expect(text.contains("g3: balanced connections") && text.ranges(of: "`ride-through: 3s`").count == 2)
+  #expect(!speed.omitsTimeout)
+  #expect(["g0", "g1", "g2"].filter { text.contains($0) } == [])
+  #expect(text.contains("g3, g4: balanced connections"))
+  #expect(text.contains("then need `run-hooks: when-final`"))
+  #expect(!text.contains("has written"))
 }
 
 @Test func `with VRRP its timers decide the outage`() throws {

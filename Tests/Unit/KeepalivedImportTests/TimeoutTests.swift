@@ -50,9 +50,13 @@ private func `the timeout follows the backup's effective priority and its count`
 }
 
 @Test(arguments: Sample.all)
-private func `the fast file lacks only the timeout`(sample: Sample) {
+private func `the fast file lacks the timeout, and its hooks wait`(sample: Sample) {
   let result = sample.read()
-  let lines = [result.text, result.fastText].map { $0.split(separator: "\n") }
+  let fast = result.fastText.split(separator: "\n")
+  let keys = fast.indices.filter { fast[$0].hasPrefix("    run-hooks: when-final ") }
+  let hooks = fast.indices.filter { fast[$0] == "    hooks:" }
+  #expect(keys.map { $0 + 1 } == hooks)
+  let lines: [[Substring]] = [result.text.split(separator: "\n"), fast.filter { !$0.hasPrefix("    run-hooks:") }]
   #expect(lines[1] == lines[0].filter { !$0.hasPrefix("heartbeat: { timeout") && !$0.contains("Without `timeout`") })
   #expect(lines[1].count < lines[0].count)
 }

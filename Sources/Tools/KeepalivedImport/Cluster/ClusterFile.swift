@@ -53,6 +53,8 @@ struct ClusterFile: Hashable {
     var probes: [Probe] = []
     var announcement: [Setting] = []
     var hooks: [Setting] = []
+    /// `run-hooks: when-final`
+    var hooksWait: Bool = false
   }
 
   struct Address: Hashable {

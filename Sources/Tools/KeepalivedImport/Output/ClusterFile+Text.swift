@@ -88,6 +88,9 @@ extension ClusterFile.Group {
       lines += ["      # was: " + Remark.line(service.remark), "      \(service.name):"]
       lines += service.settings.flatMap { $0.lines(indentation: 8) }
     }
+    if hooksWait {
+      lines.append("    run-hooks: when-final  # a hiccup runs none; not for hooks that promote, mount or stop")
+    }
     if !hooks.isEmpty { lines.append("    hooks:") }
     return lines
       + hooks.flatMap { hook in

@@ -56,7 +56,7 @@ struct ImportFiles: ParsableCommand {
   )
   var output = FirstFiles.usualPath
 
-  @Flag(help: "Omit keepalived's timeout, for a failover in 0.2 s. This needs ride-through in every group.")
+  @Flag(help: "Omit keepalived's timeout, for a failover in 0.2 s. Notify scripts then wait until a move is final.")
   var fast: Bool = false
 
   @Flag(help: "Write the file despite parse errors, omitting what could not be read.")

@@ -18,11 +18,13 @@ struct ImportSpeed {
   }
 
   /// One timeout covers all groups, and a group without ride-through would lose its connections in every short stall.
-  private var exposed: [GroupSettings] { settings.groups.filter { $0.rideThrough == .zero } }
+  private var exposed: [GroupSettings] {
+    settings.groups.filter { !obstacle(in: $0).isEmpty }
+  }
 
   var omitsTimeout: Bool { isFastWanted && exposed.isEmpty }
 
-  /// The settings of the file that is written.
+  /// The settings with the timeout of the file that is written.
   var written: ClusterSettings {
     var result: ClusterSettings = settings
     if omitsTimeout { result.timeout = nil }
@@ -30,7 +32,10 @@ struct ImportSpeed {
   }
 
   /// The end of the report.
-  var lines: [String] { (isFastWanted && !omitsTimeout ? obstacles : []) + stallLines + probeLines + [lastLine] }
+  var lines: [String] {
+    let parts: [[String]] = [isFastWanted && !omitsTimeout ? obstacles : [], hookLines, stallLines, probeLines]
+    return parts.flatMap(\.self) + [lastLine]
+  }
 
   private var speaksVRRP: Bool { settings.groups.contains { $0.vrrp != nil } }
 
@@ -49,6 +54,20 @@ struct ImportSpeed {
     ]
   }
 
+  /// What `run-hooks: when-final` means. Only the user knows whether the scripts can wait.
+  private var hookLines: [String] {
+    let names: [String] = settings.groups.filter { !$0.hooks.isEmpty }.map(\.name)
+    guard omitsTimeout, !names.isEmpty else { return [] }
+    let limit: String = GroupSettings.defaultRideThrough.readable
+    return [
+      "`--fast` has written `run-hooks: when-final` for \(abridged(names, to: 4)).",
+      "A short stall runs no notify script. After a power failure they run \(limit) after the VIPs have moved.",
+      "That suits scripts that notify or restart. If one promotes, mounts, or stops what must not run",
+      "twice, import again without `--fast`.",
+      "",
+    ]
+  }
+
   // MARK: Obstacles
 
   private var obstacles: [String] {
@@ -57,27 +76,25 @@ struct ImportSpeed {
       let groups: String = names[lines, default: []].map(\.name).joined(separator: ", ")
       return ["  \(groups): \(lines[0])", "    → \(lines[1])"]
     }
-    return ["`--fast` needs ride-through in every group, because all share one timeout. It is off in these:"] + entries
-      + ["Once no group is in the way, remove `heartbeat.timeout` from the file.", ""]
+    var lines: [String] = [
+      "`--fast` needs ride-through in every group, because all share one timeout. It is off in these:"
+    ]
+    lines += entries
+    lines.append("Once no group is in the way, remove `heartbeat.timeout` from the file.")
+    if settings.groups.contains(where: { !$0.hooks.isEmpty }) {
+      lines.append("Groups with hooks then need `run-hooks: when-final`, which suits hooks that notify or restart.")
+    }
+    return lines + [""]
   }
 
-  /// Why a group has no ride-through, and the advice.
+  /// Why a group cannot have ride-through, and the advice; empty if it can.
   private func obstacle(in group: GroupSettings) -> [String] {
-    if let cause = group.obstacleToRideThrough(isGated: settings.isGated) {
-      let remedy: String =
-        group.vrrp == nil
-        ? "without the timeout, a stall of \(Timing(interval: settings.interval).lease.readable) would move it"
-        : "switch to the native protocol when all hosts run Baton"
-      return [cause, remedy]
-    }
-    var causes: [(cause: String, condition: String)] = []
-    if !group.hooks.isEmpty { causes.append(("its hooks would run at every stall", "they are harmless to repeat")) }
-    if !group.preempt { causes.append(("it has `preempt: false`", "a master may take it back after a stall")) }
-    let time: String = DurationText.format(GroupSettings.defaultRideThrough)
-    return [
-      causes.map(\.cause).joined(separator: ", and "),
-      "set `ride-through: \(time)` if " + causes.map(\.condition).joined(separator: ", and "),
-    ]
+    guard let cause = group.obstacleToRideThrough(isGated: settings.isGated) else { return [] }
+    let remedy: String =
+      group.vrrp == nil
+      ? "without the timeout, a stall of \(Timing(interval: settings.interval).lease.readable) would move it"
+      : "switch to the native protocol when all hosts run Baton"
+    return [cause, remedy]
   }
 
   // MARK: Times
