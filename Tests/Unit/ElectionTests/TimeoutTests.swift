@@ -10,9 +10,11 @@ import Testing
 private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(seconds) }
 
 extension SmallCluster {
-  fileprivate init(nodes: Int = 2) throws {
+  fileprivate init(nodes: Int = 2, hasWitness: Bool = false) throws {
     var plan = Plan()
     plan.nodes = nodes
+    plan.hasQuorum = hasWitness
+    plan.hasWitness = hasWitness
     try self.init(plan) { _ in }
     run(for: .seconds(1))
     forgetEffects()
@@ -74,15 +76,28 @@ extension SmallCluster {
 
   @Test func `a standby with a long timeout takes over as fast as ever`() throws {
     var cluster = try SmallCluster()
-    var file = cluster[0].node.reconciliation.file
-    file.timeout = .milliseconds(175)
-    cluster.tell(0, .reconfigure(file))
-    cluster.run(for: .seconds(2))
     cluster.stall(1, for: .seconds(2))
     #expect(cluster[1].node.timeout.length >= .seconds(3) && cluster[0].node.timeout.cause == nil)
     cluster[0].isDown = true
     cluster.run(for: .milliseconds(200))
     #expect(cluster.masters == [1])
+  }
+
+  @Test func `the stall of a voter counts only if its vote was needed`() throws {
+    var cluster = try SmallCluster(nodes: 3, hasWitness: true)
+    cluster.stall(1, for: .milliseconds(500))
+    #expect(cluster[0].node.timeout.cause == nil)
+    cluster.stall(1, 2, for: .milliseconds(500))
+    #expect(cluster[0].node.timeout.cause?.kind == .silence(node: "b"))
+  }
+
+  @Test(arguments: [0, 2]) func `a majority with a witness is back soon after a partition`(host: Int) throws {
+    var cluster = try SmallCluster(nodes: 3, hasWitness: true)
+    cluster[1].isDown = true
+    for _ in 0..<4 {
+      cluster.cut(host, for: .seconds(4))
+      #expect(cluster.masters == [0])
+    }
   }
 
   @Test func `a stall in a drill or just after a reload lengthens nothing`() throws {
@@ -96,7 +111,7 @@ extension SmallCluster {
     cluster.stall(0, for: .seconds(1))
     #expect(cluster.hosts.allSatisfy { $0.node.timeout.cause == nil })
     cluster.stall(0, for: .seconds(1))
-    #expect(cluster.hosts.allSatisfy { $0.node.timeout.cause != nil })
+    #expect(cluster[0].node.timeout.cause != nil)
   }
 
   @Test func `the timeout does not grow while a node is absent`() throws {

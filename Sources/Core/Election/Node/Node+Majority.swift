@@ -135,6 +135,7 @@ extension Node {
   }
 
   mutating func stepDownWithoutMajority(_ turn: inout Turn) {
+    quorumState.lostAt = turn.now
     let reason = noMajority(at: turn.now)
     updateAll(&turn) { group, pass in
       // A BGP announcement of any group may have been skipped with the effects that needed the lease, so all are

@@ -35,7 +35,11 @@ extension Node {
     }
     noticeStandstill(shownBy: heartbeat, of: index, &turn)
     let before = PeerStatus(sessions[index])
-    let lastHeard: Instant? = sessions[index].lastHeard
+    let gap = Gap(
+      start: sessions[index].lastHeard ?? turn.now,
+      lost: sessions[index].paths[Int(heartbeat.path)].missing(before: heartbeat.sequence),
+      wasDead: !before.isAlive
+    )
     let suspicions = sessions[index].closeCalls.count
     let isLeaving = heartbeat.flags.contains(.leaving)
     // After a stall the heartbeat may have been queued, so its round trip would measure the stall.
@@ -64,7 +68,9 @@ extension Node {
       schedule.repeats = Self.repeatsOfAdmission
       sendAll(to: index, response: heartbeat.challenge, &turn)
     case .accepted(let isNewest):
-      if isPrompt, let lastHeard { noteSilence(of: index, since: lastHeard, wasDead: !before.isAlive, at: turn.now) }
+      if isNewest { noteContact(heartbeat, from: index, after: gap, at: turn.now) }
+      // The peer asks for no vote until it knows that it is heard again, and a witness would tell it only after 2 s.
+      if gap.wasDead { repeatSoon(at: turn.now) }
       if heartbeat.challenge != 0 {
         send([], to: index, path: Int(heartbeat.path), response: heartbeat.challenge, &turn)
       }

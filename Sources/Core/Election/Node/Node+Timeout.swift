@@ -35,15 +35,56 @@ extension Node {
     schedule.intervals.adaptive.note(stall, interval: settings.interval)
   }
 
-  /// Records a peer's silence, which has just ended, as a stall. This node cannot tell which side caused the silence.
-  ///
-  /// - Parameter wasDead: Whether the peer had been declared dead.
-  mutating func noteSilence(of index: Int, since lastHeard: Instant, wasDead: Bool, at now: Instant) {
-    // One lost heartbeat is no stall, and a peer with another configuration may send less often.
-    let hasMissedTwo: Bool = now - lastHeard > settings.interval * 5 / 2 && sendsAsOften(sessions[index])
-    guard wasDead || hasMissedTwo, !sessions[index].isOnDemand else { return }
-    let peer: String = settingsIndex.members.names[sessions[index].node]
-    note(Stall(.silence(node: peer), length: now - lastHeard - settings.interval, end: now))
+  /// The time and the heartbeats that passed between two heartbeats of a peer.
+  struct Gap {
+    let start: Instant
+    let lost: Int
+    /// Whether the peer had been declared dead.
+    let wasDead: Bool
+  }
+
+  /// Records the stall that a peer's newest heartbeat shows, if a longer timeout on this node would help against it.
+  mutating func noteContact(_ heartbeat: Heartbeat, from index: Int, after gap: Gap, at now: Instant) {
+    // This host's own stall is measured directly, and would otherwise be blamed on the network.
+    guard health.holdDownUntil == nil, health.standstill == nil, heartbeat.receiverBootID == bootID else {
+      return sessions[index].contact.reset()
+    }
+    if let delay = voteDelay(of: sessions[index]), lacksMajority(without: index, at: now) {
+      noteStall(of: delay, with: index, at: now)
+    }
+    guard !sessions[index].isOnDemand else { return }
+    let interval: Duration = settings.interval
+    let evidence: ContactWatch.Evidence = sessions[index].contact.note(heartbeat, lost: gap.lost, interval: interval)
+    if let unheard = evidence.unheard { noteStall(of: unheard - interval, with: index, at: now) }
+    let silence: Duration = now - gap.start
+    // A peer with another configuration may send less often.
+    guard gap.wasDead || ContactWatch.missesTwo(silence, interval: interval) && sendsAsOften(sessions[index]) else {
+      return
+    }
+    // A peer that sent nothing has stalled by itself, which matters here only if its vote does.
+    let hasCostMajority: Bool = quorumState.lostAt.map { $0 > gap.start } ?? false
+    guard evidence.sentInVain * 2 > silence || hasCostMajority || lacksMajority(without: index, at: now) else { return }
+    noteStall(of: silence - interval, with: index, at: now)
+  }
+
+  private mutating func noteStall(of length: Duration, with index: Int, at now: Instant) {
+    note(Stall(.silence(node: settingsIndex.members.names[sessions[index].node]), length: length, end: now))
+  }
+
+  /// Returns the round trip to a voter if it is too long for an election under the configured timeout.
+  private func voteDelay(of session: PeerSession) -> Duration? {
+    guard settingsIndex.hasQuorum, let roundTrip = session.usualRoundTrip else { return nil }
+    return roundTrip * 4 > settings.timing.lease * 3 ? roundTrip : nil
+  }
+
+  /// Whether this node needs a peer's vote, because too few of the other voters answer in time.
+  private func lacksMajority(without index: Int, at now: Instant) -> Bool {
+    guard settingsIndex.hasQuorum else { return false }
+    let others: Int = sessions.indices.count { other in
+      other != index && sessions[other].isTwoWay && voteDelay(of: sessions[other]) == nil
+    }
+    let hasArbiter: Bool = quorumState.arbiter.lease.map { now < $0.ends } ?? false
+    return 1 + others + (hasArbiter ? arbiterVotes : 0) < settings.majority
   }
 
   func sendsAsOften(_ session: PeerSession) -> Bool { session.report?.fingerprint == settingsIndex.fingerprint }

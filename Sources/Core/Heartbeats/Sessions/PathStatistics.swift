@@ -50,6 +50,11 @@ package struct PathStatistics: Hashable, Codable, Sendable {
     return age < UInt64(historyCount) && history >> UInt128(age) & 1 == 0
   }
 
+  /// Returns how many sequence numbers lie between the highest one received and this one, up to 65,535.
+  package func missing(before sequence: UInt64) -> Int {
+    sequence > highestSequence ? Int(UInt16(clamping: sequence - highestSequence - 1)) : 0
+  }
+
   /// Records a fresh heartbeat. Only one that was handled promptly is used to measure round trips, by either side.
   package mutating func record(_ heartbeat: Heartbeat, at now: Instant, isPrompt: Bool = true) {
     received += 1

@@ -79,6 +79,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// When this node sent the newest heartbeat that the peer has echoed, with or without its vote.
   package private(set) var echoed: Instant?
   package var traffic = TrafficWatch()
+  package var contact = ContactWatch()
   /// The peer's clock as seen from ours; nil before it was heard.
   private var clockLead: ClockLead?
 
@@ -209,6 +210,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
     bootID = newBootID
     lastReported = .min
     admission = Admission()
+    contact.reset()
     (clockLead, heardUs, echoed) = (nil, nil, nil)
     report?.writtenAt = .min
     for index in paths.indices { paths[index].peerRestarted() }

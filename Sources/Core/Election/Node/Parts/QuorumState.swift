@@ -16,6 +16,8 @@ struct QuorumState: Hashable, Codable, Sendable {
   /// When the last regular heartbeat was sent. `askAt` is when to ask the voters again if no majority has answered it.
   var sentAt = Instant(nanoseconds: 0)
   var askAt: Instant?
+  /// When this node last lost its quorum lease.
+  var lostAt: Instant?
   var arbiter = ArbiterState()
   /// The voters that all nodes last agreed on; nil if they never have. `isAgreed` says whether the configured nodes
   /// match.

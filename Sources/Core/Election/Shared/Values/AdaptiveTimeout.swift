@@ -11,7 +11,7 @@ package struct Stall: Hashable, Codable, Sendable {
     case lateness
     /// This host was paused together with its clock, as a VM can be.
     case pause
-    /// A peer was silent, and then spoke again.
+    /// Heartbeats to or from a peer were lost or late, or a peer whose vote was needed was silent.
     case silence(node: String)
   }
 
