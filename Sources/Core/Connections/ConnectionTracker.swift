@@ -3,7 +3,8 @@
 //
 //     holder        lists its connections every second, and replicates the differences      ListExchange
 //     old holder    lists them once more, and aborts them when another host serves          Releases
-//     new holder    tickles what its peers list                                             Takeovers
+//     every node    lists broken connections until masters have had time to tickle them     BrokenFlows
+//     new holder    tickles what any node lists, unless it lives here                       Takeovers
 //
 // A draining node still counts as a holder, and the new holder spares its list for as long as it forwards to that node.
 // While a takeover is provisional, the old holder aborts nothing and the new one sends no tickles.
@@ -51,6 +52,9 @@ package struct ConnectionTracker {
   /// The VIPs that are here or about to be, whether in the plan or not: a reload may add them to it.
   private var held: Set<IPAddress> = []
   private var listAt: Instant?
+  /// Whether the last listing was left out because no peer would have got it.
+  private var hasSkippedListing: Bool = false
+  private var reviewAt: Instant?
   private var exchange = ListExchange()
   private var releases = Releases()
   private var takeovers = Takeovers()
@@ -82,7 +86,7 @@ package struct ConnectionTracker {
   ///   - peers: The incarnations that the heartbeats have admitted.
   ///   - recipients: The peers that are alive, may take a group over and understand lists.
   package mutating func meet(_ peers: [ListPeer], recipients: Set<WireID>) {
-    exchange.meet(peers, recipients: recipients)
+    exchange.meet(peers, recipients: recipients, told: takeovers.told)
   }
 
   /// Takes an authentic message to this incarnation.
@@ -93,14 +97,16 @@ package struct ConnectionTracker {
   /// Takes notices in their order. Those of thousands of groups cost little more together than one.
   package mutating func follow(_ notices: [ConnectionNotice], at now: Instant) {
     var (mastered, contested): (Set<String>, Set<String>) = ([], [])
-    var (removed, returned): (Set<IPAddress>, Set<IPAddress>) = ([], [])
+    var removed: Set<IPAddress> = []
+    var added: Set<IPAddress> = []
     for notice in notices {
       switch notice {
       case .adding(let addresses):
         // Masters seen before the VIPs came back still count.
         noteMasters(of: &mastered, at: now)
         held.formUnion(addresses.lazy.map(\.address))
-        for virtual in addresses where releases.regain(virtual.address) { returned.insert(virtual.address) }
+        added.formUnion(addresses.lazy.map(\.address))
+        for virtual in addresses { releases.regain(virtual.address) }
       case .announcing(let addresses):
         if !removed.isEmpty { takeovers.release(Swift.exchange(&removed, with: [])) }
         takeovers.serve(addresses.map(\.address), at: now)
@@ -120,10 +126,11 @@ package struct ConnectionTracker {
       }
     }
     if !removed.isEmpty { takeovers.release(removed) }
-    if !returned.isEmpty { exchange.publish([:], for: returned) }
+    if !added.isEmpty { exchange.noteMoves(where: added.contains) }
     noteMasters(of: &mastered, at: now)
     guard !contested.isEmpty else { return }
     let addresses = Set<IPAddress>(plan.targets.lazy.filter { contested.contains($0.value.group) }.map(\.key))
+    exchange.noteMoves(where: addresses.contains)
     takeovers.stop(addresses)
     takeovers.review(addresses, at: now)
   }
@@ -131,8 +138,8 @@ package struct ConnectionTracker {
   private mutating func noteMasters(of groups: inout Set<String>, at now: Instant) {
     guard !groups.isEmpty else { return }
     let seen: Set<String> = Swift.exchange(&groups, with: [])
-    releases.noteMasters(of: seen, plan, at: now)
-    exchange.dropOrphans { [plan] in plan.targets[$0].map { seen.contains($0.group) } ?? true }
+    releases.noteMasters(of: seen, plan, &exchange, at: now)
+    exchange.noteMoves { [plan] in plan.targets[$0].map { seen.contains($0.group) } ?? true }
   }
 
   /// Does the old holder's part without delay, because the agent is about to end. `isFinished` says when that is done.
@@ -165,27 +172,51 @@ package struct ConnectionTracker {
   /// - Returns: When to be called again; nil when only an input can bring work.
   package mutating func advance(_ host: some ConnectionHost) -> Instant? {
     releases.advance(plan, &exchange, host)
-    takeovers.advance(plan, &exchange, host)
+    takeovers.advance(plan, exchange, host)
+    reviewBroken(host)
     list(host)
     exchange.transmit(host)
     abort(host)
     tickle(host)
     if releases.isAborting || takeovers.isBusy { return host.now }
-    return [listAt, reportAt, releases.deadline, takeovers.deadline, exchange.deadline].compactMap(\.self).min()
+    return [listAt, reviewAt, reportAt, releases.deadline, takeovers.deadline, exchange.deadline].compactMap(\.self)
+      .min()
+  }
+
+  private mutating func reviewBroken(_ host: some ConnectionHost) {
+    guard !exchange.broken.isEmpty else { return reviewAt = nil }
+    guard let due = reviewAt else { return reviewAt = host.now + BrokenFlows.reviewInterval }
+    guard due <= host.now else { return }
+    let addresses: Set<IPAddress> = exchange.broken.addresses
+    let holders: [String: Holder] = host.holders(of: plan.groups(of: addresses))
+    let served: Set<IPAddress> = addresses.filter { (address: IPAddress) in
+      guard let group = plan.targets[address]?.group, let holder = holders[group] else { return false }
+      switch holder {
+      case .here: return takeovers.mayTickle(address)
+      case .hereUnverified: return takeovers.mayTickle(address) && exchange.hasRecipients
+      case .elsewhere, .elsewhereWithoutList:
+        // A master leaves this node's list alone during its drain or its hiccup.
+        return !held.contains(address) && !releases.isSparing(group) && !exchange.isStalled
+      case .contested, .nobody: return false
+      }
+    }
+    exchange.reviewBroken(served: served, plan)
+    reviewAt = host.now + BrokenFlows.reviewInterval
   }
 
   private mutating func list(_ host: some ConnectionHost) {
     guard !held.isEmpty, !plan.targets.isEmpty else { return listAt = nil }
     let begun: Instant = host.now
     guard let due = listAt else { return listAt = begun + Self.listingInterval }
-    guard due <= begun else { return }
+    guard due <= begun || hasSkippedListing && exchange.hasRecipients else { return }
+    hasSkippedListing = !exchange.hasRecipients
     let addresses: Set<IPAddress> = held.filter(plan.covers)
     if addresses.isEmpty || !exchange.hasRecipients {
       exchange.publish([:], for: addresses)
     } else if let found = host.connections(of: addresses, .served) {
       exchange.publish(found.served, for: addresses)
     }
-    takeovers.prune(exchange.replicas)
+    takeovers.prune(exchange.candidates())
     listAt = begun + max(Self.listingInterval, (host.now - begun) * Self.pauseFactor)
   }
 

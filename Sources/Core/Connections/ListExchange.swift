@@ -15,55 +15,77 @@ struct ListExchange {
   }
 
   private var links: [WireID: Link] = [:]
-  /// This node's connections: those of the VIPs that it has, and the last ones of those that it has released.
+  /// This node's connections: those of the VIPs that it has, and the last ones of those that no host has taken.
   private(set) var own: ConnectionList = [:]
-  /// The connections that peers had listed before they restarted, until a node serves these VIPs.
-  private(set) var orphans: ConnectionList = [:]
+  private(set) var broken = BrokenFlows()
+  /// What the peers get, which is both of these; nil after a change. A master of any release tickles all of it.
+  private var outgoing: ConnectionList?
   /// Whether connections were ever left out of `own`.
   private(set) var hasOverflowed: Bool = false
 
   var hasRecipients: Bool { links.values.contains(where: \.isRecipient) }
   /// Whether all recipients have the list.
-  var isSettled: Bool { links.values.allSatisfy { !$0.isRecipient || $0.sender.isSettled } }
+  var isSettled: Bool { links.values.allSatisfy { !$0.isRecipient || outgoing != nil && $0.sender.isSettled } }
+  /// Whether the list fails to reach a recipient.
+  var isStalled: Bool { links.values.contains { $0.isRecipient && $0.sender.isStalled } }
   var deadline: Instant? { links.values.filter(\.isRecipient).compactMap(\.sender.retryAt).min() }
   /// The lists of all peers.
-  var replicas: [ConnectionList] { links.values.map(\.replica.list) + [orphans] }
+  var replicas: [ConnectionList] { links.values.map(\.replica.list) }
 
-  /// The same without what some peers list for some VIPs. An orphan's peer is not known, so it is left out as well.
-  func replicas(sparing spared: [IPAddress: Set<WireID>]) -> [ConnectionList] {
-    guard !spared.isEmpty else { return replicas }
+  /// What a master is to tickle: the peers' lists and the broken connections, except what may be draining.
+  func candidates(sparing spared: [IPAddress: Set<WireID>] = [:]) -> [ConnectionList] {
+    guard !spared.isEmpty else { return replicas + [broken.all] }
     return links.map { id, link in link.replica.list.filter { spared[$0.key]?.contains(id) != true } }
-      + [orphans.filter { spared[$0.key] == nil }]
+      + [broken.all.filter { spared[$0.key] == nil }]
   }
 
   /// - Parameters:
   ///   - peers: The incarnations that the heartbeats have admitted.
   ///   - recipients: The peers that are to get this node's list now.
-  mutating func meet(_ peers: [ListPeer], recipients: Set<WireID>) {
+  ///   - told: The connections that need no more tickles.
+  mutating func meet(_ peers: [ListPeer], recipients: Set<WireID>, told: ConnectionList) {
     for peer in peers where links[peer.id]?.peer != peer {
       let former: ConnectionList = links.updateValue(Link(peer: peer), forKey: peer.id)?.replica.list ?? [:]
-      if orphans.total + former.total > ConnectionList.limit { orphans = [:] }
-      orphans.merge(former) { $0.union($1) }
+      for (address, flows) in former { broken.add(flows.subtracting(told[address] ?? []), of: address, from: peer.id) }
+      outgoing = nil
     }
     for id in Array(links.keys) { links[id]?.isRecipient = recipients.contains(id) }
   }
 
-  mutating func dropOrphans(where isServed: (IPAddress) -> Bool) { orphans = orphans.filter { !isServed($0.key) } }
+  /// Records that this node's connections of a VIP are aborted.
+  mutating func markBroken(_ address: IPAddress) {
+    broken.add(own.removeValue(forKey: address) ?? [], of: address, from: nil)
+    outgoing = nil
+  }
+
+  mutating func noteMoves(where hasMoved: (IPAddress) -> Bool) { broken.noteMoves(where: hasMoved) }
+
+  /// - Parameter served: The VIPs whose master can tickle now.
+  mutating func reviewBroken(served: Set<IPAddress>, _ plan: ResetPlan) {
+    if broken.review(served: served, links.mapValues(\.replica.list), plan) { outgoing = nil }
+  }
 
   /// Replaces what is listed for some VIPs.
   mutating func publish(_ list: ConnectionList, for addresses: Set<IPAddress>) {
-    var new: ConnectionList = own.filter { !addresses.contains($0.key) }
-    var room: Int = ConnectionList.limit - new.total
-    // The smaller first, so that a flood of connections to one VIP does not displace those of the others.
-    for (address, flows) in list.sorted(by: { $0.value.count < $1.value.count }) {
-      if flows.count > room { hasOverflowed = true }
-      guard room > 0 else { break }
-      new[address] = flows.count <= room ? flows : Set(flows.prefix(room))
-      room -= min(flows.count, room)
-    }
+    let others: ConnectionList = own.filter { !addresses.contains($0.key) }
+    if others.total + list.total > ConnectionList.limit { hasOverflowed = true }
+    let new: ConnectionList = Self.fill(others, from: list)
     guard new != own else { return }
     own = new
-    for id in Array(links.keys) { links[id]?.sender.isOutdated = true }
+    outgoing = nil
+  }
+
+  /// Adds as many connections to a list as its limit allows.
+  private static func fill(_ list: ConnectionList, from more: ConnectionList) -> ConnectionList {
+    var list: ConnectionList = list
+    var room: Int = ConnectionList.limit - list.total
+    // The smaller first, so that a flood of connections to one VIP does not displace those of the others.
+    for (address, flows) in more.sorted(by: { $0.value.count < $1.value.count }) where room > 0 {
+      let part: Set<Flow> = flows.count <= room ? flows : Set(flows.prefix(room))
+      list[address] = list[address]?.union(part) ?? part
+      room -= part.count
+    }
+    return list
   }
 
   /// Takes an authentic message; the VIPs that have new connections now.
@@ -81,14 +103,17 @@ struct ListExchange {
 
   /// Sends what is due.
   mutating func transmit(_ host: some ConnectionHost) {
+    let list: ConnectionList = outgoing ?? Self.fill(own, from: broken.all)
+    defer { outgoing = list }
     for id in Array(links.keys) {
       guard var link = links.removeValue(forKey: id) else { continue }
+      if outgoing == nil { link.sender.isOutdated = true }
       // On all paths, since one may lead in a single direction.
       if link.owesAcknowledgement {
         host.send(.acknowledgement(sequence: link.replica.sequence), to: link.peer, path: nil)
       }
       link.owesAcknowledgement = false
-      for message in link.isRecipient ? link.sender.messages(for: own, at: host.now) : [] {
+      for message in link.isRecipient ? link.sender.messages(for: list, at: host.now) : [] {
         host.send(message, to: link.peer, path: link.sender.path)
       }
       links[id] = link

@@ -26,6 +26,8 @@ struct ListSender {
 
   /// Whether the peer has the list.
   var isSettled: Bool { updates.isEmpty && !isOutdated }
+  /// Whether an acknowledgement is overdue.
+  var isStalled: Bool { timeout > Self.shortestTimeout }
 
   /// What is to be sent now.
   mutating func messages(for list: ConnectionList, at now: Instant) -> [ListMessage] {

@@ -16,8 +16,6 @@ struct Releases {
   /// Released VIPs that no host is known to have taken.
   private var untaken: [IPAddress: Release] = [:]
   private var askAt: Instant?
-  /// Released VIPs that were taken, and until when their last list stays with the peers.
-  private var taken: [IPAddress: Instant] = [:]
   /// The groups that may come back after a hiccup, and whether another master has been seen meanwhile.
   private var spared: [String: Bool] = [:]
   /// What is to be ended.
@@ -30,32 +28,29 @@ struct Releases {
   /// After so long, a successor is believed at once: it may have served unheard, and be about to give the VIPs back.
   static let longAbsence: Duration = .seconds(1)
   static let askingInterval: Duration = .seconds(1)
-  /// Far longer than a list takes to get there.
-  static let retention: Duration = .seconds(10)
 
-  var deadline: Instant? { [listAt, askAt, taken.values.min()].compactMap(\.self).min() }
+  var deadline: Instant? { [listAt, askAt].compactMap(\.self).min() }
   var isAborting: Bool { !pendingAborts.isEmpty }
 
   /// - Parameter wasHeld: Whether this incarnation had it.
   mutating func release(_ address: IPAddress, wasHeld: Bool, at now: Instant) {
-    guard wasHeld || taken[address] == nil && untaken[address] == nil else { return }
+    guard wasHeld || untaken[address] == nil else { return }
     unlisted[address] = unlisted[address] ?? Release(time: wasHeld ? now : nil)
     listAt = listAt ?? now + Self.listingDelay
   }
 
-  /// The VIP is back. Connections marked for abort stay marked, since their clients have been reset.
-  ///
-  /// - Returns: Whether another host has served it meanwhile.
-  mutating func regain(_ address: IPAddress) -> Bool {
-    (unlisted[address], untaken[address]) = (nil, nil)
-    return taken.removeValue(forKey: address) != nil
+  /// The VIP is back. Connections marked for abort stay marked, since their clients may have been reset.
+  mutating func regain(_ address: IPAddress) {
+    unlisted[address] = nil
+    untaken[address] = nil
   }
 
   /// Another node is seen to be master of some groups.
-  mutating func noteMasters(of groups: Set<String>, _ plan: ResetPlan, at now: Instant) {
+  mutating func noteMasters(of groups: Set<String>, _ plan: ResetPlan, _ exchange: inout ListExchange, at now: Instant)
+  {
     for (address, release) in untaken where plan.targets[address].map({ groups.contains($0.group) }) == true {
       if release.time.map({ now - $0 >= Self.longAbsence }) ?? true {
-        take(address, at: now)
+        take(address, &exchange)
       } else {
         askAt = min(askAt ?? now + Self.confirmation, now + Self.confirmation)
       }
@@ -64,6 +59,8 @@ struct Releases {
 
   /// Aborts nothing of a group, even if another host serves it.
   mutating func spare(_ group: String) { spared[group] = false }
+
+  func isSparing(_ group: String) -> Bool { spared[group] != nil }
 
   /// Whether a group is spared, so that another master counts only afterwards.
   mutating func postpone(masterOf group: String) -> Bool {
@@ -84,12 +81,7 @@ struct Releases {
   /// Does what is due, but for the aborts.
   mutating func advance(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
     if let listAt, listAt <= host.now { list(plan, &exchange, host) }
-    if let askAt, askAt <= host.now { ask(plan, host) }
-    let now: Instant = host.now
-    let expired = Set<IPAddress>(taken.lazy.filter { $0.value <= now }.map(\.key))
-    guard !expired.isEmpty else { return }
-    for address in expired { taken[address] = nil }
-    exchange.publish([:], for: expired)
+    if let askAt, askAt <= host.now { ask(plan, &exchange, host) }
   }
 
   /// The next connections to be ended, at most so many.
@@ -125,25 +117,24 @@ struct Releases {
     }
   }
 
-  private mutating func ask(_ plan: ResetPlan, _ host: some ConnectionHost) {
+  private mutating func ask(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
     let groups: Set<String> = plan.groups(of: untaken.keys).filter { spared[$0] == nil }
     let holders: [String: Holder] = groups.isEmpty ? [:] : host.holders(of: groups)
     let now: Instant = host.now
     for address in Array(untaken.keys) {
       let holder: Holder? = plan.targets[address].flatMap { holders[$0.group] }
-      if holder == .elsewhere || holder == .elsewhereWithoutList { take(address, at: now) }
+      if holder == .elsewhere || holder == .elsewhereWithoutList { take(address, &exchange) }
     }
     askAt = untaken.isEmpty ? nil : now + Self.askingInterval
   }
 
-  private mutating func take(_ address: IPAddress, at now: Instant) {
+  private mutating func take(_ address: IPAddress, _ exchange: inout ListExchange) {
     pendingAborts += untaken.removeValue(forKey: address)?.leftovers ?? []
-    taken[address] = now + Self.retention
+    exchange.markBroken(address)
   }
 
   /// Forgets the VIPs that are not in the plan.
   mutating func keep(_ plan: ResetPlan) {
     untaken = untaken.filter { plan.covers($0.key) }
-    taken = taken.filter { plan.covers($0.key) }
   }
 }

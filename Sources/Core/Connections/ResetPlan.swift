@@ -17,6 +17,17 @@ package struct ResetPlan: Sendable {
     let isMovedByProvider: Bool
     /// For a VIP that is announced by BGP, how long routers may keep a dead holder's route; nil for one on a LAN.
     let holdTime: Duration?
+    let rideThrough: Duration
+
+    /// The pauses between the rounds of tickles.
+    var pauses: [Duration] {
+      if let holdTime { return TickleQueue.pausesForRouters(holdTime: holdTime) }
+      if isMovedByProvider { return TickleQueue.pausesForCloud }
+      return isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses
+    }
+
+    /// How long a master may need to finish its rounds, with a margin for the transfer of the list.
+    var retention: Duration { pauses.reduce(rideThrough + .seconds(5), +) }
 
     /// Whether a connection that has no socket here may belong to a virtual service.
     func isBalanced(_ flow: Flow) -> Bool { balancedPorts?.contains(flow.port) ?? true }
@@ -40,7 +51,8 @@ package struct ResetPlan: Sendable {
           balancedPorts: hasMark ? nil : ports[virtual.address] ?? [],
           isMovedByHook: group.hooks[.master] != nil || group.delivery.healthPort != nil,
           isMovedByProvider: group.delivery.provider != nil,
-          holdTime: group.delivery.isRouted ? holdTime : nil
+          holdTime: group.delivery.isRouted ? holdTime : nil,
+          rideThrough: group.rideThrough
         )
       }
     }
@@ -52,6 +64,12 @@ package struct ResetPlan: Sendable {
   }
 
   func covers(_ address: IPAddress) -> Bool { targets[address] != nil }
+
+  /// Whether ARP or neighbour discovery shows who has a VIP. No host answers for a routed VIP, whose clients are reset
+  /// only if the routers send them here. A cloud answers for any host.
+  func isOnLink(_ address: IPAddress) -> Bool {
+    targets[address].map { $0.holdTime == nil && !$0.isMovedByProvider } ?? false
+  }
 
   func groups(of addresses: some Sequence<IPAddress>) -> Set<String> {
     Set(addresses.compactMap { targets[$0]?.group })

@@ -1,7 +1,7 @@
 // The new holder's part. Every entry that a peer lists for a VIP that this node serves alone is a connection that has
 // lost its server, and is tickled. That holds for a list that was here before the takeover and for one that arrives
-// after it. The exceptions are a peer that drains, whose connections are alive for as long as this host forwards to it,
-// and a takeover that is still provisional.
+// after it, and for this node's `BrokenFlows`. The exceptions are a connection that lives here, a peer that drains, whose
+// connections are alive for as long as this host forwards to it, and a takeover that is still provisional.
 
 import Base
 
@@ -24,6 +24,8 @@ struct Takeovers {
   private var pause: Duration = Self.shortestPause
   /// Kept apart from the peers' lists, which are still needed if this node yields after a split brain.
   private var tickled: ConnectionList = [:]
+  /// The VIPs whose rounds began while no peer was heard. This host may have been cut off, and reached no client.
+  private var unwitnessed: Set<IPAddress> = []
   /// The nodes that this host forwards to.
   private var spared: [IPAddress: Set<WireID>] = [:]
   /// The VIPs whose takeover is provisional.
@@ -41,6 +43,17 @@ struct Takeovers {
   var deadline: Instant? { [reviewAt, queue.nextRound].compactMap(\.self).min() }
 
   var isBusy: Bool { queue.isBusy || !pendingAborts.isEmpty }
+
+  /// The connections that have had all their rounds.
+  var told: ConnectionList {
+    let unfinished: Set<IPAddress> = queue.addresses.union(unwitnessed)
+    return tickled.filter { !unfinished.contains($0.key) }
+  }
+
+  /// Whether this node serves a VIP, and nothing holds back its tickles.
+  func mayTickle(_ address: IPAddress) -> Bool {
+    served.contains(address) && !answered.contains(address) && spared[address] == nil && !provisional.contains(address)
+  }
 
   /// The next local clients to be aborted, at most so many.
   mutating func nextAborts(atMost count: Int) -> ArraySlice<LocalConnection> {
@@ -84,6 +97,7 @@ struct Takeovers {
   /// Sends no more tickles for these VIPs until the next review.
   mutating func stop(_ addresses: Set<IPAddress>) {
     for address in addresses { tickled[address] = nil }
+    unwitnessed.subtract(addresses)
     queue.cancel(addresses)
   }
 
@@ -96,53 +110,91 @@ struct Takeovers {
   }
 
   /// Queues the tickles that have become due.
-  mutating func advance(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
-    guard let due = reviewAt, due <= host.now else { return }
+  mutating func advance(_ plan: ResetPlan, _ exchange: ListExchange, _ host: some ConnectionHost) {
+    if let reviewAt, reviewAt <= host.now { queueFresh(plan, exchange, host) }
+    if exchange.hasRecipients, !unwitnessed.isEmpty { repeatUnwitnessed(plan, exchange, at: host.now) }
+    beginRounds(plan, host)
+  }
+
+  private mutating func queueFresh(_ plan: ResetPlan, _ exchange: ListExchange, _ host: some ConnectionHost) {
     survey(plan, host)
     pending.subtract(provisional)
-    let replicas: [ConnectionList] = exchange.replicas
+    let candidates: [ConnectionList] = exchange.candidates()
     let isListed: (LocalConnection) -> Bool = { client in
-      replicas.contains { $0[client.address]?.contains(client.flow) == true }
+      candidates.contains { $0[client.address]?.contains(client.flow) == true }
     }
     // No forwarding helps a local client, whose packets stay on this host now.
     let local: ConnectionList = localClients.mapValues { Set($0.map(\.flow)) }
-    var fresh: ConnectionList = untickled(plan, in: exchange.replicas(sparing: spared) + [local])
+    var fresh: ConnectionList = untickled(
+      plan,
+      in: exchange.candidates(sparing: spared) + [local],
+      living: exchange.own
+    )
     for (address, clients) in localClients where fresh[address] == nil && clients.contains(where: isListed) {
       fresh[address] = []
     }
     let holders: [String: Holder] = fresh.isEmpty ? [:] : host.holders(of: plan.groups(of: fresh.keys))
     let holder: (IPAddress) -> Holder? = { plan.targets[$0].flatMap { holders[$0.group] } }
-    // No host answers ARP for a routed VIP. Its clients are reset only if the routers send them here. A cloud answers
-    // for any host.
-    let unverified: [IPAddress] = fresh.keys.filter {
-      holder($0) == .hereUnverified && plan.targets[$0]?.holdTime == nil && plan.targets[$0]?.isMovedByProvider != true
-    }
+    let unverified: [IPAddress] = fresh.keys.filter { holder($0) == .hereUnverified && plan.isOnLink($0) }
     let before: Set<IPAddress> = answered.intersection(unverified)
     answered = unverified.isEmpty ? [] : host.answeredElsewhere(unverified)
     pending = answered.union(before)
     pending.formUnion(fresh.keys.filter { holder($0) == .contested })
+    let aborted: ConnectionList = exchange.broken.aborted
+    var clients: [LocalConnection] = []
     for (address, flows) in fresh where !pending.contains(address) {
       guard let target = plan.targets[address], [.here, .hereUnverified].contains(holder(address)) else { continue }
-      pendingAborts += localClients[address]?.filter(isListed) ?? []
+      clients += localClients[address]?.filter(isListed) ?? []
       localClients[address]?.removeAll(where: isListed)
       guard !flows.isEmpty else { continue }
       tickled[address, default: []].formUnion(flows)
-      if let holdTime = target.holdTime {
-        let pauses: [Duration] = TickleQueue.pausesForRouters(holdTime: holdTime)
-        queue.add(flows, of: address, pauses: pauses, from: host.now + TickleQueue.delayForRouters)
-      } else if target.isMovedByProvider {
-        queue.add(flows, of: address, pauses: TickleQueue.pausesForCloud, awaitsCloud: !placed.contains(address))
-      } else {
-        queue.add(flows, of: address, pauses: target.isMovedByHook ? TickleQueue.pausesForHook : TickleQueue.pauses)
-      }
+      if holder(address) == .hereUnverified, !exchange.hasRecipients { unwitnessed.insert(address) }
+      let start: Instant? = target.holdTime == nil ? nil : host.now + TickleQueue.delayForRouters
+      let counted: Set<Flow> = aborted[address]?.intersection(flows) ?? []
+      enqueue(flows.subtracting(counted), target, isFirst: true, from: start)
+      enqueue(counted, target, isFirst: false, from: start)
     }
-    exchange.dropOrphans {
-      served.contains($0) && !pending.contains($0) && spared[$0] == nil && !provisional.contains($0)
-    }
+    abort(clients, host)
     (reviewAt, pause) = (pending.isEmpty ? nil : host.now + pause, min(pause * 2, Self.longestPause))
   }
 
-  /// Forgets the tickled connections that no peer lists any more, so that their ports may be used again.
+  private mutating func enqueue(_ flows: Set<Flow>, _ target: ResetPlan.Target, isFirst: Bool, from start: Instant?) {
+    let address: IPAddress = target.address.address
+    let awaitsCloud: Bool = target.isMovedByProvider && !placed.contains(address)
+    queue.add(flows, of: address, pauses: target.pauses, awaitsCloud: awaitsCloud, isFirst: isFirst, from: start)
+  }
+
+  /// Spares the clients of local containers. The survey misses their other end, and the peers list them after a restart.
+  private mutating func abort(_ clients: [LocalConnection], _ host: some ConnectionHost) {
+    guard !clients.isEmpty else { return }
+    let living: ConnectionList = host.connections(of: Set(clients.map(\.address)), .all)?.served ?? [:]
+    pendingAborts += clients.filter { living[$0.address]?.contains($0.flow) != true }
+  }
+
+  /// The pause gives a peer that has returned the time to say that it is master.
+  private mutating func repeatUnwitnessed(_ plan: ResetPlan, _ exchange: ListExchange, at now: Instant) {
+    for address in unwitnessed {
+      guard let target = plan.targets[address], let flows = tickled[address] else { continue }
+      enqueue(flows.subtracting(exchange.own[address] ?? []), target, isFirst: false, from: now + Self.longestPause)
+    }
+    unwitnessed = []
+  }
+
+  /// Looks for another master before each round. This host may have been cut off when it last looked.
+  private mutating func beginRounds(_ plan: ResetPlan, _ host: some ConnectionHost) {
+    let due: Set<IPAddress> = queue.beginRounds(at: host.now).intersection(served)
+    guard !due.isEmpty else { return }
+    let holders: [String: Holder] = host.holders(of: plan.groups(of: due))
+    let holder: (IPAddress) -> Holder? = { plan.targets[$0].flatMap { holders[$0.group] } }
+    let unverified: [IPAddress] = due.filter { holder($0) == .hereUnverified && plan.isOnLink($0) }
+    if !unverified.isEmpty { answered.formUnion(host.answeredElsewhere(unverified)) }
+    let contested: Set<IPAddress> = due.filter { holder($0) == .contested || answered.contains($0) }
+    guard !contested.isEmpty else { return }
+    stop(contested)
+    review(contested, at: host.now)
+  }
+
+  /// Forgets the tickled connections that no node lists any more, so that their ports may be used again.
   mutating func prune(_ lists: [ConnectionList]) {
     for address in Array(tickled.keys) where localClients[address] == nil && lists.allSatisfy({ $0[address] == nil }) {
       tickled[address] = nil
@@ -161,11 +213,11 @@ struct Takeovers {
     }
   }
 
-  private func untickled(_ plan: ResetPlan, in lists: [ConnectionList]) -> ConnectionList {
+  private func untickled(_ plan: ResetPlan, in lists: [ConnectionList], living: ConnectionList) -> ConnectionList {
     var fresh: ConnectionList = [:]
     for list in lists {
       for (address, flows) in list where pending.contains(address) && served.contains(address) && plan.covers(address) {
-        let rest: Set<Flow> = tickled[address].map(flows.subtracting) ?? flows
+        let rest: Set<Flow> = flows.subtracting(tickled[address] ?? []).subtracting(living[address] ?? [])
         if !rest.isEmpty { fresh[address] = fresh[address].map(rest.union) ?? rest }
       }
     }

@@ -58,13 +58,30 @@ struct TickleQueue {
   /// Whether there is something to send now.
   var isBusy: Bool { !new.isEmpty || !ready.isEmpty }
 
-  mutating func add(_ flows: Set<Flow>, of address: IPAddress, pauses: [Duration], awaitsCloud: Bool = false) {
-    new.append(Batch(address: address, flows: Array(flows), pauses: pauses[...], awaitsCloud: awaitsCloud))
-  }
+  /// The VIPs that have rounds left.
+  var addresses: Set<IPAddress> { Set((new + ready).map(\.address)).union(waiting.map(\.batch.address)) }
 
-  /// The same with a first round that waits until then.
-  mutating func add(_ flows: Set<Flow>, of address: IPAddress, pauses: [Duration], from due: Instant) {
-    waiting.append((due, Batch(address: address, flows: Array(flows), pauses: pauses[...])))
+  /// - Parameters:
+  ///   - isFirst: False for connections that this node has counted already, which wait for the others.
+  ///   - due: When the first round begins; nil for now.
+  mutating func add(
+    _ flows: Set<Flow>,
+    of address: IPAddress,
+    pauses: [Duration],
+    awaitsCloud: Bool = false,
+    isFirst: Bool = true,
+    from due: Instant? = nil
+  ) {
+    guard !flows.isEmpty else { return }
+    let batch = Batch(
+      address: address,
+      flows: Array(flows),
+      pauses: pauses[...],
+      awaitsCloud: awaitsCloud,
+      isFirst: isFirst
+    )
+    guard let due else { return isFirst ? new.append(batch) : ready.append(batch) }
+    waiting.append((due, batch))
     nextRound = min(nextRound ?? due, due)
   }
 
@@ -87,13 +104,18 @@ struct TickleQueue {
     if waiting.isEmpty { nextRound = nil }
   }
 
-  /// The next tickles, at most so many; nil when none is due.
+  /// Begins the rounds that are due, and returns their VIPs.
+  mutating func beginRounds(at now: Instant) -> Set<IPAddress> {
+    guard let nextRound, nextRound <= now else { return [] }
+    let due: [Batch] = waiting.filter { $0.due <= now }.map(\.batch)
+    ready += due
+    waiting.removeAll { $0.due <= now }
+    self.nextRound = waiting.lazy.map(\.due).min()
+    return Set(due.map(\.address))
+  }
+
+  /// The next tickles of the rounds that have begun, at most so many.
   mutating func next(atMost count: Int, at now: Instant) -> Slice? {
-    if let nextRound, nextRound <= now {
-      ready += waiting.lazy.filter { $0.due <= now }.map(\.batch)
-      waiting.removeAll { $0.due <= now }
-      self.nextRound = waiting.lazy.map(\.due).min()
-    }
     guard var batch = new.popFirst() ?? ready.popFirst() else { return nil }
     // An empty slice still holds its storage.
     if !isBusy { (new, ready) = ([], []) }
