@@ -27,9 +27,7 @@ package struct OutageLedger {
     var probe: String?
     /// Whether this master has reported that the outage goes on.
     var isAnnounced: Bool = false
-    /// The old master that this node stands in for.
-    var displaced: String?
-    /// Whether that one has served all along, so that this node's release is no outage.
+    /// Whether another master has served all along, so that this node's release is no outage.
     var wasCutOff: Bool = false
     /// The outage that the present master ended, if it was not heard when that began.
     var witnessed: (since: Instant, until: Instant, cause: OutageCause)?
@@ -48,8 +46,8 @@ package struct OutageLedger {
   private var recoveries: [ProbeName: Instant] = [:]
   /// What was found, and has not been taken yet.
   package var found: [MeasuredOutage] = []
-  /// The outages that a provisional takeover has ended, by group. There were none if this node is the one cut off.
-  private var doubted: [String: (silent: String, outage: MeasuredOutage)] = [:]
+  /// The outages that a takeover has ended, by group. There were none if this node is the one cut off.
+  private var doubted: [String: [MeasuredOutage]] = [:]
   /// The groups for which this node has no BGP session at all.
   package var unrouted: Set<String> = []
 
@@ -84,11 +82,13 @@ package struct OutageLedger {
   ///
   /// - Parameters:
   ///   - isServedElsewhere: Whether a group is an anycast group that another node serves now.
+  ///   - isUnreached: Whether this master has received nothing since before its takeover.
   ///   - health: What the probes of a group say now.
   package mutating func note(
     _ event: Event,
     at now: Instant,
     isServedElsewhere: (String) -> Bool = { _ in false },
+    isUnreached: (String) -> Bool = { _ in false },
     health local: (String) -> GroupHealth?
   ) {
     // A service that fails here is no outage then.
@@ -98,6 +98,7 @@ package struct OutageLedger {
       end(group, at: now)
       standings[group] = Standing(holder: .nobody)
     case .transition(let group, _, to: .master, let term, let reason):
+      if isUnreached(group) { doubted[group] = [] }
       take(group, term: term, because: reason, at: now)
       review(group, health, at: now)
     case .transition(let group, from: .master, _, _, let reason): release(group, because: reason, at: now)
@@ -114,7 +115,10 @@ package struct OutageLedger {
         standing.witnessed = (outage.since, now, outage.cause)
       }
       standings[group] = standing
-    case .rideThrough(let group, let master, let step): note(step, of: group, for: master)
+    case .rideThrough(let group, _, .cutOff):
+      doubted[group] = nil
+      standings[group]?.outage = nil
+      standings[group]?.wasCutOff = true
     case .heartbeatsBlocked(let group, let master): standings[group] = Standing(holder: .node(master))
     case .vacant(let group, let span):
       standings[group, default: Standing()].begin(at: now - span, Self.vacancy)
@@ -134,19 +138,13 @@ package struct OutageLedger {
     }
   }
 
-  private mutating func note(_ step: RideThroughStep, of group: String, for master: String) {
-    let held: MeasuredOutage? = doubted.removeValue(forKey: group)?.outage
-    standings[group]?.displaced = if case .began = step { master } else { nil }
-    if case .cutOff = step { standings[group]?.wasCutOff = true } else if let held { found.append(held) }
-  }
-
   package var hasDoubts: Bool { !doubted.isEmpty }
 
   /// Reports the outages that a silence has caused, once this node is known to be reached.
-  package mutating func confirm(unless mayBeCutOff: (_ from: String) -> Bool) {
-    for (group, doubt) in doubted where !mayBeCutOff(doubt.silent) {
+  package mutating func confirm(unless isUnreached: (_ group: String) -> Bool) {
+    for (group, outages) in doubted where !isUnreached(group) {
       doubted[group] = nil
-      found.append(doubt.outage)
+      found += outages
     }
   }
 
@@ -195,6 +193,8 @@ package struct OutageLedger {
       standing.outage = nil
     } else if reason == .joined {
       standing.outage = nil
+    } else if case .masterDeaf(_, let span) = reason {
+      standing.begin(at: now - span, OutageCause(reason.origin, "\(reason)"))
     } else if standing.holder == .unknown, term > 1, now - started < .seconds(60) {
       // The group has had a master before, and this agent has listened for one in vain.
       standing.begin(at: started, Self.vacancy)
@@ -204,6 +204,7 @@ package struct OutageLedger {
   }
 
   private mutating func release(_ group: String, because reason: Reason, at now: Instant) {
+    found += doubted.removeValue(forKey: group) ?? []
     if recovery(of: group) != nil { end(group, at: now) }
     guard standings[group]?.wasCutOff != true else { return standings[group] = Standing() }
     var standing: Standing = standings[group] ?? Standing()
@@ -265,10 +266,7 @@ package struct OutageLedger {
     standings[group]?.outage = nil
     standings[group]?.isAnnounced = false
     let measured = MeasuredOutage(groups: [group], from: outage.since, until: until, cause: outage.cause)
-    guard let master = standings[group]?.displaced, outage.cause == .silence(of: master) else {
-      return found.append(measured)
-    }
-    doubted[group] = (master, measured)
+    if doubted[group] != nil, outage.since < held { doubted[group]?.append(measured) } else { found.append(measured) }
   }
 
   private mutating func lose(_ peer: String, at time: Instant, _ cause: OutageCause) {

@@ -12,7 +12,7 @@ extension Reason {
     case .ineligible(let ineligibility), .keptThough(let ineligibility), .recovered(let ineligibility):
       ineligibility.origin
     case .masterDied, .masterRestarted, .leaseExpired, .late: .software
-    case .stoodStill, .noMajority: .environment
+    case .stoodStill, .noMajority, .masterDeaf: .environment
     case .tookPrecedence: .people
     // A host that is silent may have lost its power, its kernel or its network.
     case .masterDead, .masterSilent, .started, .peersHeard, .listened, .noMaster, .joined, .masterReleased,

@@ -81,4 +81,8 @@ enum BlockType: UInt8, CaseIterable {
   case sessions = 55
   /// The sender's service is full.
   case full = 59
+  /// Whether frames reach the sender, which is master.
+  case reception = 60
+  /// The hooks of the sender's last mastership changed nothing on other hosts.
+  case hookless = 61
 }

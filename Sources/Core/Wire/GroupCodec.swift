@@ -225,7 +225,7 @@ extension ByteReader {
     case .awaitsReturn: record.awaitsReturn = true
     case .awaitsCloud: record.awaitsCloud = true
     case .recheck, .rechecked, .restarting, .keeping, .damped, .full: return readHealth(type, into: &record)
-    case .resumes, .lasting, .servesOn, .fenced: return readIncumbency(type, into: &record)
+    case .resumes, .lasting, .servesOn, .fenced, .reception, .hookless: return readIncumbency(type, into: &record)
     }
     return true
   }

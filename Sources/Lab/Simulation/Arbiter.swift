@@ -133,7 +133,7 @@ extension World {
       schedule(news, in: hosts[host].luck.span(arbiter.delay) / 2 + arbiter.lateness[host, default: .zero])
     case .answers, .timer:
       guard let agent = hosts[host].agent, agent.incarnation == incarnation else { return }
-      guard !hosts[host].isAsleep else {
+      guard !hosts[host].isAsleep, !(agent.isStopped && hosts[host].guardian?.isStopped == true) else {
         return schedule(.arbiter(event, host: host, incarnation: incarnation), in: .milliseconds(10))
       }
       if case .answers(let number, let answer, let askedAt) = event {

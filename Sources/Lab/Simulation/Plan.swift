@@ -81,6 +81,8 @@ package struct Plan: Hashable, Sendable {
   package var hasHooks = false
   /// Whether each group has a `master` hook that may take long.
   package var hasMasterHook: Bool = false
+  /// Whether each group has such a hook for every state, with `run-hooks: when-final`.
+  package var hasFinalHooks: Bool = false
   /// Counts edits that change no setting.
   var comments: Int = 0
   /// Whether the groups have other names: new-web, new-web1, …
@@ -203,6 +205,7 @@ package struct Plan: Hashable, Sendable {
       if let rideThrough { lines.append("    ride-through: \(rideThrough.spelled)") }
       if let drain, isDrainOn { lines.append("    drain: \(drain.spelled)") }
       if whenAllFail != (isAnycast ? .drop : .keep) { lines.append("    when-all-fail: \(whenAllFail.rawValue)") }
+      if hasFinalHooks { lines.append("    run-hooks: when-final") }
       lines += hookLines + probeLines
     }
     return lines.joined(separator: "\n") + "\n"
@@ -210,7 +213,7 @@ package struct Plan: Hashable, Sendable {
 
   private var hookLines: [String] {
     let hooks: [String] = Hook.allCases.compactMap { hook in
-      if hasMasterHook, hook == .master || hasHooks && [.backup, .fault].contains(hook) {
+      if hasMasterHook, hook == .master || (hasHooks || hasFinalHooks) && [.backup, .fault].contains(hook) {
         return "\(hook.rawValue): { command: /bin/hook, timeout: 30s }"
       }
       return hasHooks ? "\(hook.rawValue): /bin/hook" : nil

@@ -94,6 +94,7 @@ package struct Scenario: Hashable, Sendable {
     case "keep-when-full": plan.keepsWhenFull = words.isOn() ?? plan.keepsWhenFull
     case "weight": plan.hasWeight = words.isOn() ?? plan.hasWeight
     case "debounce": plan.debounce = words.span() ?? plan.debounce
+    case "final-hooks": plan.hasFinalHooks = words.isOn() ?? plan.hasFinalHooks
     case "master-hook": plan.hasMasterHook = words.isOn() ?? plan.hasMasterHook
     case "evidence": plan.evidence = words.choice(Databases.Evidence.self) ?? plan.evidence
     case "primary": plan.followsPrimary = words.isOn() ?? plan.followsPrimary
@@ -151,6 +152,7 @@ package struct Scenario: Hashable, Sendable {
     if plan.isTimeoutFixed { lines.append("fixed-timeout on") }
     if plan.pingsVIP { lines.append("ping-vip on") }
     if plan.hasHooks { lines.append("hooks on") }
+    if plan.hasFinalHooks { lines.append("final-hooks on") }
     if plan.hasMasterHook { lines.append("master-hook on") }
     if plan.hasQuorum { lines.append("quorum on") }
     if plan.isMixed { lines.append("mixed on") }

@@ -173,10 +173,8 @@ final class SimulatedHost {
   /// What survives the agent, and what survives it until the host's next boot.
   var lastBootID: UInt64?
   var terms: [WireID: UInt64] = [:]
-  var masterTerms: [WireID: UInt64] = [:]
-  var handovers: [WireID: LastingHandover] = [:]
+  var owners: [WireID: OwnerRecord] = [:]
   var sharedFailures: [WireID: [String]] = [:]
-  var incumbencies: [WireID: Incumbency] = [:]
   /// How often the agent has found that more frames have arrived.
   var frames: UInt64 = 0
   var maintenance = Maintenance(isOn: false)

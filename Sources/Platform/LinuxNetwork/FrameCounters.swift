@@ -11,6 +11,15 @@ package enum FrameCounters {
     return interfaces.subtracting(["lo"]).reduce(all) { $0 &- multicasts(on: $1) }
   }
 
+  /// The sum for all interfaces that may lead to other hosts. A port's frames count on its bridge or bond, and a bridge
+  /// of containers does not count unless it is among `interfaces`.
+  package static func receivedAnywhere(including interfaces: Set<String>) -> UInt64? {
+    guard let links = try? Link.all() else { return nil }
+    let containers = ContainerLinks(among: links, except: interfaces)
+    let outward: [Link] = links.filter { $0.master == nil && !($0.kind == "bridge" && containers.contains($0.index)) }
+    return received(on: interfaces.union(outward.map(\.name)))
+  }
+
   private static func multicasts(on interface: String) -> UInt64 {
     let line: Substring? = read("dev_snmp6/\(interface)")?.split(separator: "\n").first {
       $0.hasPrefix("Ip6InMcastPkts")

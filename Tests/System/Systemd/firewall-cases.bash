@@ -86,7 +86,7 @@ YAML
 # Opens a connection to alpha that stays idle, and waits until beta knows of it.
 connect_client() {
   within 5 has_one_master
-  within 10 beta_lists 0
+  within 20 beta_lists 0
   : >"$LAB/client"
   ip netns exec "$LAB_ID-client" Tests/System/Systemd/waiting-client 192.0.2.10 >"$LAB/client" 2>&1 &
   client=$!

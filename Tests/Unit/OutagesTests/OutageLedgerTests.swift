@@ -24,6 +24,7 @@ struct OutageLedgerTests {
     ])
     /// Whether the group is an anycast group that another node serves.
     var isShared: Bool = false
+    var isUnreached = false
 
     init() {
       attempt(.passed(.zero), at: 0)
@@ -38,7 +39,13 @@ struct OutageLedgerTests {
     mutating func note(_ event: Event, at time: Int64) {
       let (health, isShared): (GroupHealth, Bool) = (health, isShared)
       let now = Instant(nanoseconds: time * 1_000_000)
-      ledger.note(event, at: now, isServedElsewhere: { _ in isShared }, health: { _ in health })
+      ledger.note(
+        event,
+        at: now,
+        isServedElsewhere: { _ in isShared },
+        isUnreached: { [isUnreached] _ in isUnreached },
+        health: { _ in health }
+      )
     }
 
     mutating func attempt(_ outcome: ProbeOutcome, isFull: Bool = false, at time: Int64) {
@@ -86,23 +93,21 @@ struct OutageLedgerTests {
     #expect(stage.found == [[1_000, -1], [1_000, 3_000]])
   }
 
-  @Test(
-    arguments: [nil, .cutOff(for: .seconds(1)), .returned(after: .seconds(1)), .final(.timeout)] as [RideThroughStep?]
-  )
-  func `a stand-in reports an outage unless it was the one cut off`(end: RideThroughStep?) {
+  enum End: CaseIterable { case frames, release, cutOff }
+
+  @Test(arguments: End.allCases)
+  func `a new master reports an outage unless it was the one cut off`(end: End) {
     var stage = Stage()
+    stage.isUnreached = true
     stage.seeBeta(at: 0)
     stage.note(.peerDead(node: "beta", silence: .milliseconds(200), challenges: 5), at: 1_200)
-    stage.note(.rideThrough(group: "web", node: "beta", .began(.seconds(3))), at: 1_200)
     stage.take(at: 1_200)
+    stage.note(.rideThrough(group: "web", node: "beta", .final(.timeout)), at: 4_200)
     stage.ledger.confirm { _ in true }
     #expect(stage.found.isEmpty)
-    if let end {
-      stage.note(.rideThrough(group: "web", node: "beta", end), at: 2_200)
-    } else {
-      stage.ledger.confirm { _ in false }
-    }
-    #expect(stage.found == (end == .cutOff(for: .seconds(1)) ? [] : [[1_000, 200]]))
+    if end == .cutOff { stage.note(.rideThrough(group: "web", node: "beta", .cutOff(for: .seconds(8))), at: 9_200) }
+    if end == .frames { stage.ledger.confirm { _ in false } } else { stage.release(.yielded(node: "beta"), at: 9_200) }
+    #expect(stage.found == (end == .cutOff ? [] : [[1_000, 200]]))
   }
 
   @Test(arguments: [false, true])

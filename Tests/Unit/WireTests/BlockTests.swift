@@ -358,3 +358,13 @@ func `a role reads back, and has the size that is planned for it`(history: RoleE
   #expect(try read(bytes) == [record])
   #expect(record.encodedSize == bytes.count)
 }
+
+@Test func `a master reports its reception and that its hooks changed nothing`() throws {
+  var record = plainRecord()
+  record.reception = Reception(hadTraffic: false, isUnreached: true, isDeaf: true, announcements: 9)
+  record.hooklessTerm = 7
+  let bytes: [UInt8] = block(1, plain + block(60, [6, 9]) + block(61, [0, 0, 0, 0, 0, 0, 0, 7]))
+  #expect(try blocks(of: [record]) == bytes)
+  #expect(try read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+}

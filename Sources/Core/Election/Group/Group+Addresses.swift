@@ -7,7 +7,7 @@ import Settings
 extension Group {
   /// Starts the group. VIPs that the previous agent left behind are removed first.
   mutating func start(_ pass: inout Pass) {
-    if delivery.rideThrough.awaitsReturn { pass.emit(.keepSockets(group: settings.name, true)) }
+    if ownership.awaitsReturn { pass.emit(.keepSockets(group: settings.name, true)) }
     clean(until: pass.now + pass.context.listeningTime, &pass)
     askForOwners(&pass)
     evaluate(&pass)
@@ -93,7 +93,6 @@ extension Group {
         .holding(Mastership.Holding(announcements: Announcements(from: pass.now, settings.delivery.announcement)))
       )
       pass.tellPeers()
-      state.updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: pass.now) }
       notifyHook(of: .master, &pass)
       return
     }
@@ -237,10 +236,10 @@ extension Group {
     let name = pass.context.names[successor]
     warnOfLoss(to: successor, &pass)
     delivery.handedOver(to: name, settings, &pass)
-    let wasHeld: Bool = delivery.rideThrough.wasPreemptionHeld(beforeStandingInFor: pass.context.ids[successor])
-    delivery.rideThrough.handedOver(to: successor, settings, peers, &pass)
-    handovers.isPreemptionHeld =
-      wasHeld || cause == .operator && ineligibility == nil && !pass.context.peers[successor].knowsIncumbency
+    giveBack(to: successor, &pass)
+    if cause == .operator, ineligibility == nil, !pass.context.peers[successor].knowsIncumbency {
+      handovers.isPreemptionHeld = true
+    }
     handovers.lastMaster = successor
     terms.handOver()
     keepTerm(&pass)

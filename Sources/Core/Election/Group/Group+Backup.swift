@@ -249,6 +249,9 @@ extension Group {
     guard context.peers[former].isAlive else {
       return context.peers[former].death.map { Reason(death: $0, of: name) } ?? .noMaster
     }
+    if peers[former].isDeaf, let start = context.peers[former].oneWaySince {
+      return .masterDeaf(node: name, for: context.now - start)
+    }
     if peers[former].hasRestarted { return .masterRestarted(node: name) }
     // A former master without a report has only just been heard again, and may no longer have the group configured.
     return peers[former].record == nil ? .noMaster : .masterReleased(node: name)

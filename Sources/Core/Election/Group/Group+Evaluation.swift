@@ -15,13 +15,15 @@ extension Group {
       // Each round sets its own alarms, so that no timer of an earlier state survives.
       pass.alarms = Alarms()
       peers.request.takesAnyReport = false
+      reviewReception(&pass)
       // The last master decides which nodes are `handover-only`, and whether such a node is a candidate.
       reviewHandoverOnly(&pass)
       reviewVerdicts(&pass)
       reviewBGPSessions(&pass)
       reviewCandidacy(&pass)
       // Drains are reviewed before the rules run, so that an ended drain no longer entitles this node to take over.
-      reviewDelivery(&pass)
+      if !delivery.isIdle { delivery.review(drainRules(pass.context), &pass) }
+      reviewOwner(&pass)
       // Pings and votes depend on the candidacy, and a promotion needs their result.
       reviewPing(&pass)
       reviewVote(&pass)
@@ -39,9 +41,8 @@ extension Group {
   /// ping, hook or event.
   private mutating func finish(_ pass: inout Pass) {
     promotion.reviewSlot(&pass)
-    probes.review(of: id, isBackup: publicState == .backup || !isMaster && keeping.isEntitled, peers, &pass)
-    reviewResumption(&pass)
-    reviewLasting(&pass)
+    probes.review(of: id, isBackup: publicState == .backup || !isMaster && isEntitledToKeep, peers, &pass)
+    reviewOwnerRecord(&pass)
     reviewKeeping(&pass)
     reviewDamping(&pass)
     reviewPrimaries(&pass)
@@ -50,8 +51,9 @@ extension Group {
     delivery.reviewRoutes(to: served, of: id, term: terms.current, election, settings, &pass)
     sendPing(&pass)
     // Effects run in order: clients wait for the routes and pings above, and not for hooks or the journal.
-    reviewMasterHook(&pass)
     notifyPostponedHook(&pass)
+    reviewMasterHook(&pass)
+    keepOwner(&pass)
     reviewObservedMaster(&pass)
     reviewPendingMove(&pass)
     cancelUnneededHooks(&pass)
@@ -71,7 +73,9 @@ extension Group {
     if handover?.phase == .offer, !isMaster { return "a node that is not master offers the group" }
     if handover?.phase == .release, isMaster { return "a master says that it has released the group" }
     if isMaster, isDraining { return "a master drains" }
-    if isHolding, hooks.notified != .master { return "the addresses are here, and the hooks do not know" }
+    if isHolding, hooks.notified != .master, !ownership.isProvisional {
+      return "the addresses are here, and the hooks do not know"
+    }
     if peers.count != context.peers.count { return "the group knows other nodes than the agent" }
     if let next = alarms.next, next.at < context.now { return "the alarm \(next.alarm) lies in the past" }
     return nil
@@ -206,7 +210,7 @@ extension Group {
   private mutating func reviewVerdicts(_ pass: inout Pass) {
     if settings.comparesVerdicts, let master = isMaster ? pass.here : peers.newest(of: peers.masters(pass.context)) {
       let standsIn: Bool =
-        isMaster ? delivery.rideThrough.isProvisional : peers[master].record?.displaced?.isBarred == false
+        isMaster ? ownership.isProvisional : peers[master].record?.displaced?.isBarred == false
       if !standsIn {
         probes.following.noteMaster(pass.context.ids[master], isNew: publicState != .initial, at: pass.now)
       }
@@ -232,23 +236,10 @@ extension Group {
     promotion.stand(with: rank, at: pass.now)
   }
 
-  private mutating func reviewDelivery(_ pass: inout Pass) {
-    if !delivery.isIdle { delivery.review(drainRules(pass.context), &pass) }
-    delivery.rideThrough.review(
-      isMaster: isMaster,
-      keepsAddresses: delivery.keepsAddresses,
-      delivery.rideThrough.awaitsReturn ? obstacleToReturn(pass.context) : nil,
-      &handovers,
-      settings,
-      peers,
-      &pass
-    )
-  }
-
   /// Starts or stops pinging the VIPs, depending on whether an unheard master may be serving them.
   private mutating func reviewPing(_ pass: inout Pass) {
     guard case .native(var native) = election, pass.context.pingsVIP || native.ping != nil else { return }
-    let isCandidate: Bool = promotion.candidacy != nil || isDraining || keeping.isEntitled
+    let isCandidate: Bool = promotion.candidacy != nil || isDraining || isEntitledToKeep
     if pass.context.pingsVIP, !isMaster, !pass.context.isLeaving || isDraining, handover?.phase != .release,
       settings.isPingable,
       settings.priorities[pass.here] != nil,

@@ -17,7 +17,7 @@ extension Group {
   /// Starts or withdraws this node's request that the master hand the group over to it.
   /// Docs/Design/Election.md#preemption
   mutating func reviewPreemption(of master: Int, _ ineligibility: Ineligibility?, _ pass: inout Pass) {
-    let cause: HandoverCause = delivery.rideThrough.isInvited(by: master, peers, pass.context) ? .hiccup : .preempted
+    let cause: HandoverCause = ownership.isInvited(by: master, peers, pass.context) ? .hiccup : .preempted
     guard ineligibility == nil, let time = requestTime(to: master, for: cause, pass.context),
       pass.wait(for: .damping, until: time) == .over
     else {
@@ -58,35 +58,31 @@ extension Group {
     handovers.isPreemptionHeld || !isMaster && peers.hasChosenMaster(context)
   }
 
-  mutating func setLasting(_ new: LastingHandover?, _ pass: inout Pass) {
-    guard exchange(&handovers.lasting, with: new) != new else { return }
-    pass.emit(.keepHandover(group: id, new))
-    pass.tellPeers()
-  }
-
   /// Suspends failback if the release that this node has just accepted was a manual handover. Failback stays enabled if
   /// the old master was ineligible, since it had to give up the group anyway.
   mutating func beginLasting(after release: GroupRecord, _ pass: inout Pass) {
     guard release.cause == .operator, release.state == .backup, release.reason != Reason.ineligible(.maintenance).code,
       needsLasting(pass.context)
     else { return }
-    setLasting(LastingHandover(term: terms.current, priorities: priorityDigest(pass.context)), &pass)
+    ownership.record.handover = .init(term: terms.current, priorities: priorityDigest(pass.context))
   }
 
-  mutating func reviewLasting(_ pass: inout Pass) {
-    guard let lasting = handovers.lasting else { return }
-    // A release that no node has accepted does not count as a move, so the manual handover stays in effect.
-    let isUnaccepted: Bool = terms.current == terms.handedOver && peers.masters(pass.context).isEmpty
-    let hasMoved: Bool = !isMaster && isSucceeded(pass.context) && !isUnaccepted
-    if hasMoved || lasting.priorities != priorityDigest(pass.context) || isMaster && !needsLasting(pass.context) {
-      setLasting(nil, &pass)
-    }
+  mutating func reviewManualHandover(_ pass: inout Pass) {
+    guard let handover = ownership.record.handover,
+      !ownership.isOwner || handover.priorities != priorityDigest(pass.context)
+        || isMaster && !needsLasting(pass.context)
+    else { return }
+    endManualHandover(&pass)
+  }
+
+  mutating func endManualHandover(_ pass: inout Pass) {
+    if ownership.record.handover.take() != nil { pass.tellPeers() }
   }
 
   /// Returns the node with the highest configured rank besides the master. A handover to that node ends the suspension
   /// of failback. Nil unless the master got the group by a manual handover.
   func endOfLasting(on master: Int, _ context: Context) -> Int? {
-    guard master == context.here ? handovers.lasting != nil : peers[master].record?.lastingSince != nil else {
+    guard master == context.here ? isChosen : peers[master].record?.lastingSince != nil else {
       return nil
     }
     return peers.indices.filter { $0 != master && settings.priorities[$0] != nil }
@@ -133,7 +129,7 @@ extension Group {
 
   /// Counts a loss for damping once another host has the group for good. A provisional takeover does not count.
   mutating func reviewDamping(_ pass: inout Pass) {
-    guard damping.isOpen, !delivery.rideThrough.awaitsReturn,
+    guard damping.isOpen, !ownership.awaitsReturn,
       !peers.masters(pass.context).isEmpty || election.router(at: pass.now) != nil
     else { return }
     damping.isOpen = false

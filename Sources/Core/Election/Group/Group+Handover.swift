@@ -163,8 +163,10 @@ extension Group {
   /// Records a failed offer. This node stays master for now, and may then ask another successor.
   mutating func failOffer(to successor: Int, because cause: String, _ pass: inout Pass) {
     abandonMove()
-    // A live successor is skipped for 10 s. A dead one may be asked as soon as it is heard again.
-    if pass.context.peers[successor].isAlive { peers[successor].refusedUntil = pass.now + .seconds(10) }
+    // The owner is asked again soon, since its hiccup may not have been over. So is a dead node, once it is heard.
+    let isOwner: Bool = ownership.record.owner == .peer(pass.context.ids[successor])
+    let pause: Duration = isOwner ? Timing.handoverTimeout : .seconds(10)
+    if pass.context.peers[successor].isAlive { peers[successor].refusedUntil = pass.now + pause }
     pass.tellPeers()
     pass.journal(.handoverFailed(group: settings.name, to: pass.context.names[successor], cause: cause))
     if handovers.request?.target == successor { handovers.answer(.refused(cause), &pass) }

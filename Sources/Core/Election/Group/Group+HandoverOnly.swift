@@ -12,7 +12,7 @@ extension Group {
   func awaitsOperator(_ context: Context) -> Bool {
     isHandoverOnly(context.here, context) && !isMaster && !handovers.moves.mayResume(terms, peers, context)
       && !HandoverOnlyMoves.isAsked(handovers, terms, peers, context)
-      && !peers.masters(context).contains { delivery.rideThrough.isInvited(by: $0, peers, context) }
+      && !peers.masters(context).contains { ownership.isInvited(by: $0, peers, context) }
   }
 
   /// Updates the `handover-only` list in force, and applies it to the reports of peers that do not apply it themselves.

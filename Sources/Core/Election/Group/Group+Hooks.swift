@@ -10,12 +10,47 @@ import Heartbeats
 
 extension Group {
   mutating func notifyHook(of state: GroupState, _ pass: inout Pass) {
+    guard state == hooks.notified || waitForFinalMove(&pass) == .over else { return }
+    self.state.updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: pass.now) }
     hooks.notify(of: state, term: terms.current, reason: reason, settings, &pass)
   }
 
-  /// Runs the `backup` or `fault` hook once a drain has ended. The hook was postponed because it may stop the service.
+  /// Runs a state hook that has waited for a move to be final, or for the end of a drain since it may stop the service.
   mutating func notifyPostponedHook(_ pass: inout Pass) {
-    if hooks.notified == .master, !isMaster, !delivery.keepsAddresses { notifyHook(of: publicState, &pass) }
+    guard isHolding || !isMaster && !delivery.keepsAddresses else { return }
+    if hooks.notified != publicState { notifyHook(of: publicState, &pass) }
+    if settings.runHooks == .whenFinal { notifyOutdatedHook(&pass) }
+  }
+
+  /// Returns `.pending` while the present state may be part of a hiccup. Docs/Design/Election.md#hooks-that-wait
+  private mutating func waitForFinalMove(_ pass: inout Pass) -> Wait {
+    guard settings.runHooks == .whenFinal else { return .over }
+    if isMaster { return ownership.isProvisional ? .pending : .over }
+    // `init` has no hook, so the last one that ran still stands.
+    if publicState == .initial { return .pending }
+    if peers.masters(pass.context).contains(where: { ownership.isInvited(by: $0, peers, pass.context) }) {
+      return .pending
+    }
+    let mayReturn: Bool =
+      hooks.notified == .master ? ownership.isOwner && ownership.isInterrupted : publicState == .fault
+    guard mayReturn, hooks.notified != .initial, obstacleToResuming(pass.context)?.endsWithHiccup ?? true else {
+      return .over
+    }
+    if peers.offerer(pass.context) != nil { return .pending }
+    let start: Instant = hooks.waitsSince ?? pass.now
+    hooks.waitsSince = start
+    return pass.wait(for: .rideThrough, until: start + settings.rideThrough)
+  }
+
+  /// Returns the run of the `master` hook that still stands after a drain or a hiccup. It is due again if another
+  /// node's may have run since.
+  func hookRunAtPromotion(_ context: Context) -> MasterHookRun? {
+    guard hooks.notified == .master else { return nil }
+    // A release has raised the term for the mastership that is about to begin.
+    let lastTerm: UInt64 = peers.offerer(context) == nil ? terms.current : terms.ofMasters
+    let isUndisturbed: Bool =
+      ownership.isInterrupted && !hooks.owesRerun && lastTerm <= max(ownership.record.masterTerm, hooks.hooklessTerm)
+    return MasterHookRun(at: context.now, dueAt: isUndisturbed ? nil : context.now)
   }
 
   /// A transition from the current state to itself, for running a hook again.
@@ -25,7 +60,9 @@ extension Group {
 
   /// Reruns the state hook if a reload has made its last run outdated, once no VIP is missing.
   mutating func notifyOutdatedHook(_ pass: inout Pass) {
-    guard hooks.isOutdated, state.holding?.repairs.missing.isEmpty ?? true else { return }
+    guard hooks.isOutdated, state.holding?.repairs.missing.isEmpty ?? true,
+      hooks.notified == publicState || settings.runHooks == .atOnce
+    else { return }
     hooks.renotify(standingTransition, of: id, &pass)
   }
 
@@ -87,10 +124,12 @@ extension Group {
 
   /// Runs the `master` hook again when that is due, and no other node is master or about to be.
   mutating func reviewMasterHook(_ pass: inout Pass) {
-    guard isHolding, settings.hooks[.master] != nil else { return }
+    guard isHolding, settings.hooks[.master] != nil, waitForFinalMove(&pass) == .over else { return }
     // The rerun waits while there is another master. VRRP is exempt, since masters overlap briefly in each preemption.
     if case .native = election, addresses.isContested || peers.hasMaster(besides: pass.here, pass.context) {
-      return repeatMasterHook()
+      let isHarmless: Bool = peers.masters(pass.context).allSatisfy { peers[$0].record?.hooklessTerm != nil }
+      if addresses.isContested || !isHarmless { repeatMasterHook() }
+      return
     }
     // The hook may restart the service, and two restarts in a row could outlast the probes' grace period. So the rerun
     // waits until the service has recovered.
@@ -99,12 +138,13 @@ extension Group {
       pass.wait(for: .masterHook, until: dueAt) == .over
     else { return }
     state.updateMastership { $0.hookRun = MasterHookRun(at: pass.now) }
-    pass.emit(.notifyHook(group: id, standingTransition))
+    hooks.renotify(standingTransition, of: id, &pass)
   }
 
   /// Records that the program of `master` or `before-promote` has ended here.
   mutating func hookEnded(_ pass: inout Pass) {
     hooks.endedAt = pass.now
+    ownership.record.hasRunMasterHook = true
     // The peers must hear that the hook has ended, unless its result is still awaited and will be reported anyway.
     if !isMaster, promotion.permits.hook == nil { pass.tellPeers() }
   }

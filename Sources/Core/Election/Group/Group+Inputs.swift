@@ -71,8 +71,11 @@ extension Group {
     let yieldsNow = record.hasYielded && former?.hasYielded != true
     // A VIP that the peer could not serve until now may have been configured on that host by hand.
     let canServeMore = former.map { record.lacking < $0.lacking } ?? false
-    if isFirst || yieldsNow || canServeMore { state.updateMastership { $0.hasRival = true } }
-    if yieldsNow, case .native = election { repeatMasterHook() }
+    // A deaf master draws the neighbours to itself with each announcement.
+    let hasAnnounced: Bool = peers[node].isDeaf && record.reception != former?.reception
+    if isFirst || yieldsNow || canServeMore || hasAnnounced { state.updateMastership { $0.hasRival = true } }
+    if yieldsNow, case .native = election, record.hooklessTerm == nil { repeatMasterHook() }
+    hooks.hooklessTerm = max(hooks.hooklessTerm, record.hooklessTerm ?? 0)
     peers[node].store(record, masterSince: masterSince)
     return .changed
   }

@@ -11,7 +11,7 @@ extension Group {
   /// group is its own.
   private func isUnhealthyMember(_ context: Context) -> Bool {
     guard case .probeFailing? = probes.fault, settings.movesWhileUnhealthy, terms.current > 0,
-      probes.ownHealth.isEligible || isMaster || wasLastMaster || resumption.isInterrupted
+      probes.ownHealth.isEligible || isMaster || wasLastMaster || ownership.isInterrupted
     else { return false }
     // A failing `file` probe always forbids a takeover, because operators use it to take a node out of service.
     let isFenced: Bool = health.probes.contains { probe in
@@ -39,14 +39,14 @@ extension Group {
   /// are unhealthy.
   mutating func reviewKeeping(_ pass: inout Pass) {
     guard isUnhealthyMember(pass.context), !peers.hasEligibleNode(pass.context) else {
-      return keeping.isEntitled = false
+      return isEntitledToKeep = false
     }
     let failing: UInt8? = probes.fault.map { Reason.ineligible($0).code }
     let isKept: Bool =
       state.mastership?.keptThough != nil
       || peers.masters(pass.context).contains { pass.context.peers[$0].isTwoWay && peers[$0].record?.reason == failing }
-    if isKept, !keeping.isEntitled {
-      keeping.isEntitled = true
+    if isKept, !isEntitledToKeep {
+      isEntitledToKeep = true
       pass.tellPeers()
     }
   }
@@ -58,7 +58,7 @@ extension Group {
   func unhealthySuccessor(for ineligibility: Ineligibility, _ context: Context) -> (Int, HandoverCause)? {
     guard probes.fault != nil, settings.movesWhileUnhealthy, !peers.hasEligibleNode(context) else { return nil }
     let returned: Int? = bestKeeper(context) {
-      peers[$0].record?.handover == .request && delivery.rideThrough.standsIn(for: context.ids[$0])
+      peers[$0].record?.handover == .request && ownership.standsIn(for: context.ids[$0])
     }?.node
     if let returned { return (returned, .hiccup) }
     guard ineligibility != .leaving else { return bestKeeper(context) { _ in true }.map { ($0.node, .shutdown) } }
@@ -76,10 +76,10 @@ extension Group {
 
   /// Whether a node, which may be this one, is ineligible only for failures that all nodes share.
   func sharesAllFailures(_ node: Int, _ context: Context) -> Bool {
-    guard node != context.here else { return keeping.isEntitled && probes.ownHealth.isEligible && mayKeep(context) }
+    guard node != context.here else { return isEntitledToKeep && probes.ownHealth.isEligible && mayKeep(context) }
     // An old master that waits for the group offers to keep it whatever its failures.
     return peers[node].record?.keeping?.isEntitled == true && context.peers[node].tellsSharedFailures
-      && !delivery.rideThrough.standsIn(for: context.ids[node])
+      && !ownership.standsIn(for: context.ids[node])
   }
 
   /// The best unhealthy successor for an optional move.
@@ -128,7 +128,7 @@ extension Group {
   /// Docs/Design/Election.md#all-nodes-unhealthy
   mutating func decideKeeping(_ pass: inout Pass) -> RuleResult {
     if acceptsUnhealthy(pass.context) {
-      keeping.isEntitled = true
+      isEntitledToKeep = true
       if decideAccepting(&pass) == .changed { return .changed }
       if !isClaiming { answerOffers(&pass) }
       return .settled
@@ -136,7 +136,7 @@ extension Group {
     let mayKeep: Bool = mayKeep(pass.context)
     let master: Int? = peers.incumbent(pass.context)
     if mayKeep, let master { handovers.lastMaster = master }
-    if let master, mayKeep, delivery.rideThrough.isInvited(by: master, peers, pass.context) {
+    if let master, mayKeep, ownership.isInvited(by: master, peers, pass.context) {
       reviewPreemption(of: master, nil, &pass)
     } else if handover?.phase == .request {
       handovers.end(&pass)
@@ -150,7 +150,7 @@ extension Group {
     }
     // Every live node must have answered the claim, since any of them may have recovered.
     let result: RuleResult = takeOver(asking: Set(peers.liveMembers(of: settings, pass.context)), &pass)
-    if result == .changed { keeping.isEntitled = true }
+    if result == .changed { isEntitledToKeep = true }
     return result
   }
 
@@ -158,13 +158,15 @@ extension Group {
   /// the highest rank. If this node has not seen an unhealthy master keep the group, as after a start of all nodes, it
   /// must be a former master, and all nodes must have reported that they are unhealthy.
   private func isNextToKeep(_ context: Context) -> Bool {
-    guard keeping.isEntitled || keeping.lastTerm > 0 else { return false }
+    guard isEntitledToKeep || ownership.record.masterTerm > 0 else { return false }
     return peers.members(of: settings, context).allSatisfy { node in
-      guard let record = peers.report(of: node, context) else { return keeping.isEntitled }
-      guard !record.isEligible, record.drain == nil, keeping.isEntitled || record.state == .fault else { return false }
+      guard let record = peers.report(of: node, context) else { return isEntitledToKeep }
+      guard !record.isEligible, record.drain == nil, isEntitledToKeep || record.state == .fault else { return false }
       guard let other = record.keeping else { return !record.isClaiming }
-      if other.isEntitled != keeping.isEntitled { return keeping.isEntitled }
-      return (keeping.lastTerm, ownRank(context)) > (other.lastTerm, Rank(record, address: context.addresses[node]))
+      if other.isEntitled != isEntitledToKeep { return isEntitledToKeep }
+      return (ownership.record.masterTerm, ownRank(context)) > (
+        other.lastTerm, Rank(record, address: context.addresses[node])
+      )
     }
   }
 }

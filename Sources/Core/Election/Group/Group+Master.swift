@@ -50,6 +50,7 @@ extension Group {
     if isDue, isAnnounced {
       pass.emit(.announce(group: id, servable, isFirst: former.announcements.isFirst))
       holding.reminders.noteAnnouncement(at: pass.now)
+      holding.rounds &+= 1
       // This sets the alarm for the next reminder.
       _ = holding.reminders.review(settings, &peers, &pass)
     }
@@ -181,7 +182,8 @@ extension Group {
     // A node that drains is healthy, and takes the group back even in maintenance.
     guard peers.drainers(context).isEmpty else { return false }
     let isKept: Bool =
-      state.mastership?.keptThough != nil || keeping.isEntitled || resumption.wasKeeping
+      state.mastership?.keptThough != nil || isEntitledToKeep
+      || ownership.isInterrupted && ownership.record.service == .keeping
       || !probes.postponed(context).isEmpty
     let others = peers.liveMembers(of: settings, context)
     return (isKept || !others.isEmpty)
@@ -240,7 +242,7 @@ extension Group {
     // returned.
     let followsRanks: Bool =
       pass.wait(for: .session, until: delivery.bgpSessions.graceEnds) == .over && !settings.followsPrimary
-      && !delivery.rideThrough.isProvisional
+      && !ownership.isProvisional
     for node in peers.indices {
       guard let move = move(requestedBy: node, followsRanks: followsRanks, pass.context) else { continue }
       if move.needsRecheck, recheck(.weight, before: move.successor, &pass) == .pending { continue }
@@ -271,11 +273,11 @@ extension Group {
     guard record.handoverPeer == context.ids[context.here], peers.canSucceed(node, context), isLossless(node, context)
     else { return nil }
     if record.cause == .hiccup {
-      guard delivery.rideThrough.standsIn(for: context.ids[node]), !isLessAble(node, context) else { return nil }
+      guard ownership.standsIn(for: context.ids[node]), !isLessAble(node, context) else { return nil }
       return RequestedMove(successor: node, cause: .hiccup)
     }
     let own: Rank = ownRank(context)
-    guard followsRanks, handovers.lasting == nil, !probes.holdsFailback,
+    guard followsRanks, !isChosen, !probes.holdsFailback,
       let rank = peers.eligibleRank(of: node, context),
       rank.outranks(master: own)
     else { return nil }

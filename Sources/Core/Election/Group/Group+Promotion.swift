@@ -40,21 +40,25 @@ extension Group {
     if let missing = addresses.missing {
       pass.journal(.addressesDropped(group: settings.name, missing, node: pass.context.names[pass.here]))
     }
+    let hookRun: MasterHookRun? = hookRunAtPromotion(pass.context)
+    let resumes: Bool = ownership.isOwner && ownership.isInterrupted
     terms.take(term)
-    // If a provisional master is forced to hand over, its successor is provisional too.
-    let mayStandIn: Bool =
-      if case .handedOverBy(_, let cause, _) = reason {
-        cause.isForced && delivery.rideThrough.hasSeenStandIn(at: pass.now)
-      } else { true }
-    if mayStandIn { delivery.rideThrough.beginStandingIn(after: oldMaster, handovers, settings, peers, &pass) }
+    takeOwnership(because: reason, after: oldMaster, &pass)
     handovers.notePromotion()
+    hooks.notePromotion()
     let operation: UInt64 = acquire(&pass)
-    delivery.rideThrough.notePromotion(because: reason, settings, &pass)
+    if case .handedOverBy(_, .hiccup, _) = reason {
+      pass.journal(.rideThrough(group: settings.name, node: pass.context.names[pass.here], .returned(after: nil)))
+    }
+    ownership.setAwaiting(false, settings, &pass)
     keepTerm(&pass)
     var mastership = Mastership(since: start ?? pass.now, phase: .acquiring(operation: operation))
-    // After a drain, the `master` hook must be rerun: no other state hook has run here, but the successor's has run
-    // there.
-    if hooks.notified == .master { mastership.hookRun = MasterHookRun(at: pass.now, dueAt: pass.now) }
+    mastership.hookRun = hookRun
+    if case .native = election, !resumes {
+      // A master that has announced its end is known to be gone.
+      mastership.isUnwitnessed =
+        oldMaster.map { pass.context.peers[$0].silentSince != nil } ?? !pass.context.peers.contains(where: \.isAlive)
+    }
     become(.master(mastership), because: reason, &pass)
     return .changed
   }

@@ -24,7 +24,7 @@ extension Group {
     movePeers(&pass) { former in formerPositions.firstIndex(of: former) }
     if old.virtualAddresses != new.virtualAddresses || old.name != new.name {
       delivery.abandonDrain(of: id, settings, sparing: staying, &pass)
-      delivery.rideThrough.abandon(old, &pass)
+      abandonRideThrough(old, &pass)
       changeAddresses(from: old, staying, &pass)
     }
     delivery.reconfigure(id, from: old, to: new, &pass)
@@ -65,9 +65,7 @@ extension Group {
     if !settings.hasSameAddresses(as: new) { peers.reset() }
     id = WireID(name: new.name)
     primary.outdate()
-    if isMaster { keeping.lastTerm = 0 }
-    resumption.stored = nil
-    if let lasting = handovers.lasting { pass.emit(.keepHandover(group: id, lasting)) }
+    ownership.stored = OwnerRecord()
     if !probes.shared.names.isEmpty { pass.emit(.keepSharedFailures(group: id, probes.shared.names)) }
     addresses.departing = [:]
     state.updateHolding { $0.repairs.underWay = [:] }
@@ -82,7 +80,7 @@ extension Group {
   mutating func dissolve(sparing staying: Set<VirtualAddress>, _ pass: inout Pass) -> UInt64 {
     handovers.answer(.refused("the configuration has changed, and the group was removed"), &pass)
     delivery.abandonDrain(of: id, settings, sparing: staying, &pass)
-    delivery.rideThrough.abandon(settings, &pass)
+    abandonRideThrough(settings, &pass)
     primary.refusal.end(&pass)
     let operation: UInt64 = withdraw(settings.virtualAddresses.filter { !staying.contains($0) }, &pass)
     election.stop(settings, &pass)
@@ -90,7 +88,7 @@ extension Group {
     state.forgetPlannedRelease()
     cancelUnneededHooks(&pass)
     reason = .ineligible(.notParticipating)
-    notifyHook(of: .fault, &pass)
+    hooks.notify(of: .fault, term: terms.current, reason: reason, settings, &pass)
     return operation
   }
 

@@ -44,12 +44,21 @@ extension Group {
     if let request = handovers.request, request.isForced { record.role?.forces = context.ids[request.target] }
     record.holdsFailback = settings.preempt && isFailbackHeld(context)
     record.resumes = precedence(context)
-    if isMaster { record.lastingSince = handovers.lasting?.term }
+    record.awaitsReturn = ownership.awaitsReturn
+    if isMaster {
+      record.displaced = ownership.displaced
+      record.lastingSince = ownership.record.handover?.term
+    }
+    if hooks.hasChangedNothing(mayBeCutOff: state.mastership?.isUnwitnessed == true, settings, context) {
+      record.hooklessTerm = ownership.record.masterTerm
+    }
     record.isFenced = isMaster && !needsLease && context.isGated
     record.failedHooks = HookSet().with(staleProbe: !probes.stale.isEmpty)
     record.isFull = !probes.full.isEmpty || !primary.fullProbes.isEmpty
     record.isRestarting = probes.reprieves.isActive
-    if ineligibility?.isOfProbe == true, mayKeep(context) { record.keeping = keeping }
+    if ineligibility?.isOfProbe == true, mayKeep(context) {
+      record.keeping = KeepingRecord(lastTerm: ownership.record.masterTerm, isEntitled: isEntitledToKeep)
+    }
     if damping.isActive, let end = dampedFailback(context) {
       record.dampedSeconds = UInt16(clamping: (end - context.now + .milliseconds(999)).components.seconds)
     }
@@ -63,6 +72,7 @@ extension Group {
     if isStandIn(node, context) {
       record.servesOn = UnbrokenService(hadTraffic: context.peers[node].hadTraffic == true)
     }
+    record.reception = reception(towards: node, context)
     record.grants = voting.grants(to: node)
     record.hearsMaster = peers.hasMaster(besides: node, context)
     record.findings = probes.findings(of: node, context)
@@ -158,7 +168,7 @@ extension Group {
       let isHeld: Bool =
         node == context.here
         ? settings.preempt && isFailbackHeld(context)
-        : peers.report(of: node, context).map { $0.holdsFailback || isMaster && handovers.lasting != nil } == true
+        : peers.report(of: node, context).map { $0.holdsFailback || isMaster && isChosen } == true
       guard isHeld, let own = rank(node) else { return false }
       return master.flatMap(rank).map { $0 < own } ?? true
     }

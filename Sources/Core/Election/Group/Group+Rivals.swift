@@ -5,6 +5,7 @@
 // decides alone and the other waits for its report.
 
 import Base
+import Heartbeats
 
 extension Group {
   private enum Verdict {
@@ -37,27 +38,26 @@ extension Group {
 
   private mutating func giveWay(to rival: Int, because reason: Reason, _ pass: inout Pass) -> RuleResult {
     switch reason {
-    case .yieldedToSuccessor: noteInterruption(&pass)
+    case .yieldedToSuccessor, .yieldedUnheard: noteInterruption(&pass)
     case .yieldedToOldMaster where drainsBack(to: rival, pass.context):
       return handover == nil ? offer(to: rival, cause: .hiccup, &pass) : .settled
-    case .yieldedToOldMaster:
-      if delivery.rideThrough.wasPreemptionHeld(beforeStandingInFor: pass.context.ids[rival]) {
-        handovers.isPreemptionHeld = true
-      }
-      delivery.rideThrough.handedOver(to: rival, settings, peers, &pass)
-    default: break
+    case .yieldedToOldMaster: giveBack(to: rival, &pass)
+    // The whole network may have been down, which is no reason for the winner to restart anything.
+    default: if settings.runHooks == .whenFinal { hooks.annul(settings, pass.context) }
     }
     handovers.current = nil
     release(next: .backup(reason, hasYielded: true), &pass)
     return .changed
   }
 
-  /// Whether the node has taken over provisionally from this master, and will yield once it hears that this master
+  /// Whether the node stands in for this master or has reached nobody, and so will yield once it hears that this master
   /// never lost its lease.
   func isStandIn(_ node: Int, _ context: Context) -> Bool {
-    (isHolding || isAcquiring) && context.peers[node].isAlive && context.peers[node].knowsIncumbency
-      && peers.standsInForThisNode(node, context)
-      && !delivery.rideThrough.standsIn(for: context.ids[node])
+    let status: PeerStatus = context.peers[node]
+    guard isHolding || isAcquiring, status.isAlive, status.knowsIncumbency, !ownership.standsIn(for: context.ids[node])
+    else { return false }
+    return peers.standsInForThisNode(node, context)
+      || peers[node].record?.reception?.isUnreached == true && status.hadTraffic == true
   }
 
   /// Whether this provisional master yields by a handover, so that its connections are drained. It does not if
@@ -110,7 +110,7 @@ extension Group {
     // A rival that does not hear this node can never learn that it should yield, so this node yields. It waits one
     // detection time, because after a partition each side sends its first heartbeats before it has heard the other.
     if let oneWaySince = context.peers[rival].oneWaySince {
-      let end: Instant = oneWaySince + context.timing.detectionTime()
+      let end: Instant = oneWaySince + context.timing.detectionTime() + context.roundTrip * 2
       return context.now < end ? .waits(for: .oneWayRival, until: end) : .yields(.yieldedUnheard(node: name))
     }
     if let prevails = primary.prevails(over: rival, peers, context) {
@@ -135,7 +135,9 @@ extension Group {
   private func reasonToYield(to rival: Int, _ context: Context) -> Reason? {
     let name: String = context.names[rival]
     let isDisplaced: Bool = isDisplaced(by: rival, context)
-    let standsIn: Bool = delivery.rideThrough.standsIn(for: context.ids[rival]) && context.peers[rival].knowsIncumbency
+    let standsIn: Bool =
+      ownership.standsIn(for: context.ids[rival]) && context.peers[rival].knowsIncumbency
+      || wasCutOff(from: rival, context)
     if isStandIn(rival, context) {
       let isUnfit: Bool = ineligibility(context).map { $0 != .holdDown } ?? false
       return isUnfit && peers[rival].record?.isEligible == true ? .yieldedToSuccessor(node: name) : nil
@@ -145,13 +147,13 @@ extension Group {
     }
     // A master that is barred for its crashes yields to its successor. So does any master whose provisional successor
     // runs an older release, since that successor then hands the group back.
-    if isDisplaced != (delivery.rideThrough.displaced?.node == context.ids[rival]) {
+    if isDisplaced != (ownership.displaced?.node == context.ids[rival]) {
       return isDisplaced ? .yieldedToSuccessor(node: name) : nil
     }
     if let record = peers[rival].record, context.peers[rival].knowsIncumbency,
-      record.isEligible == (ineligibility(context) == nil), record.lastingSince != handovers.lasting?.term
+      record.isEligible == (ineligibility(context) == nil), record.lastingSince != ownership.record.handover?.term
     {
-      return record.lastingSince ?? 0 > handovers.lasting?.term ?? 0 ? .yieldedToChosen(node: name) : nil
+      return record.lastingSince ?? 0 > ownership.record.handover?.term ?? 0 ? .yieldedToChosen(node: name) : nil
     }
     if isPreferred(rival, context) { return isJudged(by: rival, context) ? nil : .yielded(node: name) }
     return hasServedLonger(rival, context) ? .yieldedToIncumbent(node: name) : nil
@@ -202,6 +204,6 @@ extension Group {
     pass.tellPeers()
     // Another node was master, perhaps unheard, and neighbours may have cached its MAC address.
     state.updateMastership { $0.hasRival = true }
-    repeatMasterHook()
+    if other != hooks.hooklessTerm { repeatMasterHook() }
   }
 }

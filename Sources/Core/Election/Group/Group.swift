@@ -29,8 +29,9 @@ package struct Group: Hashable, Codable, Sendable {
   var voting = Voting()
   var promotion = Promotion()
   var handovers = Handovers()
-  var keeping = KeepingRecord()
-  var resumption = Resumption()
+  var ownership = Ownership()
+  /// Whether this node has been unhealthy together with a master that it heard, or has been that master.
+  var isEntitledToKeep: Bool = false
   var damping = FailbackDamping()
   var hooks = HookLedger()
   var delivery = DeliveryState()
@@ -52,15 +53,11 @@ package struct Group: Hashable, Codable, Sendable {
 
   /// Restores what the previous agent has stored.
   mutating func remember(_ memory: GroupMemory) {
-    keeping.lastTerm = memory.masterTerm
+    ownership.remember(memory, term: terms.current, settings)
     probes.shared = SharedFailures(stored: memory.sharedFailures)
-    handovers.lasting = memory.handover
-    (resumption.isChosen, resumption.stored) = (memory.handover != nil, memory.incumbency)
     if let role = memory.role { primary.remember(role) }
     if let handoverOnly = memory.handoverOnly { handovers.policy.remember(handoverOnly, terms) }
-    guard memory.wasKilled else { return }
-    delivery.rideThrough.noteRestart(settings)
-    resumption.noteKill(ofLastMaster: wasLastMaster)
+    if settings.runHooks == .whenFinal, ownership.isInterrupted, memory.owner.hasRunMasterHook { hooks.resume() }
   }
 
   /// Calls `body` with a `Pass` for this group, and appends the resulting effects to the outbox.
@@ -78,13 +75,13 @@ package struct Group: Hashable, Codable, Sendable {
   // MARK: Questions
 
   /// Whether this node has the group by a manual handover.
-  package var isChosen: Bool { handovers.lasting != nil }
+  package var isChosen: Bool { ownership.record.handover != nil }
 
   /// Returns how long a failback is delayed: to this node after its recent losses, from it to an old master that has
   /// crashed too often, or after a failure that followed the VIP.
   package func dampingTime(at now: Instant) -> Duration {
     if probes.following.isActive { return FollowingFailures.memory }
-    return delivery.rideThrough.displaced?.isBarred == true ? CrashLimit.window : damping.time(at: now)
+    return ownership.displaced?.isBarred == true ? CrashLimit.window : damping.time(at: now)
   }
 
   /// The node whose database was promoted after this node's.

@@ -37,7 +37,9 @@ package struct Mastership: Hashable, Codable, Sendable {
   var hasRival = false
   /// Whether a rival master has actually been heard, and the split brain has been logged.
   var hasMetRival = false
-  /// The last run of the `master` hook. Nil until the VIPs have been added.
+  /// Whether this node took over in a silence, and has no sign yet that anybody can reach it.
+  var isUnwitnessed: Bool = false
+  /// The last run of the `master` hook. Nil while its first run is still to come.
   var hookRun: MasterHookRun?
   /// The ineligibility despite which the group stays here, since no live node is eligible.
   package internal(set) var keptThough: Ineligibility?
@@ -55,6 +57,8 @@ package struct Mastership: Hashable, Codable, Sendable {
 
   package struct Holding: Hashable, Codable, Sendable {
     var announcements: Announcements
+    /// Counts the rounds of announcements, and wraps around.
+    var rounds: UInt8 = 0
     var reminders = Reminders()
     var repairs = Repairs()
     var conflicts = ConflictLog()

@@ -196,21 +196,4 @@ extension Node {
       groups: []
     )
   }
-
-  /// Requests the interfaces' receive counters with each heartbeat while a peer is silent and a takeover may be
-  /// provisional. The counters later show which node was cut off.
-  mutating func watchTraffic(_ turn: inout Turn) {
-    var isWanted: Bool = false
-    for index in sessions.indices where !sessions[index].isOnDemand && settingsIndex.longestRideThrough > .zero {
-      guard let heard = sessions[index].lastHeard, turn.now - heard > settings.interval * 3 / 2 else { continue }
-      let isMissed: Bool =
-        sessions[index].isAlive ? sendsAsOften(sessions[index]) : PeerStatus(sessions[index]).silentSince != nil
-      let patience: Duration = max(sessions[index].timing.lease, leaseTiming.lease) + settingsIndex.longestRideThrough
-      guard isMissed, turn.now - heard < patience else { continue }
-      if sessions[index].traffic.noteSilence(since: heard) { isWanted = true }
-    }
-    guard isWanted else { return }
-    let interfaces: [String] = settings.groups.flatMap { $0.virtualAddresses.map(\.interface) }
-    turn.outbox.effects.append(.countFrames(interfaces: links.reach.interfaces.union(interfaces)))
-  }
 }

@@ -31,6 +31,7 @@ extension Node {
         send([], to: index, path: path, challenge: nonce, &turn)
       }
       if case .suspect(let suspicion) = sessions[index].liveness, suspicion.challengesSent == 1 {
+        watchTraffic(&turn)
         wakeScouts(of: sessions[index].node, &turn)
       }
     case .dead(let silence, let challenges):
@@ -50,10 +51,5 @@ extension Node {
       if scouts.count == PingBudget.mostScouts { break }
     }
     if !scouts.isEmpty { update(scouts, &turn) }
-  }
-
-  /// Whether this host has received nothing since a peer fell silent, and so may be the one that is cut off.
-  package func mayBeCutOff(from peer: String) -> Bool {
-    sessions.contains { settingsIndex.members.names[$0.node] == peer && !$0.traffic.hasReceived(since: $0.lastHeard) }
   }
 }

@@ -221,9 +221,9 @@ package struct Node: Hashable, Codable, Sendable {
     case .sendEmpty(let node): sendEmpty(to: node, &turn)
     case .handover(let request, let id, let target, let isForced):
       hand(id, over: target, request, isForced: isForced, &turn)
-    case .endManualHandover(let id): update(id, &turn) { $0.setLasting(nil, &$1) }
+    case .endManualHandover(let id): update(id, &turn) { $0.endManualHandover(&$1) }
     case .drill(let end): health.noteDrill(until: end, at: turn.now)
-    case .framesCounted(let count): for index in sessions.indices { sessions[index].traffic.counted(count) }
+    case .framesCounted(let count, let all): noteFrames(count, anywhere: all, at: turn.now)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
     case .host(let news):

@@ -48,12 +48,7 @@ extension Node {
     package var voters: Set<String>?
     /// Whether the previous agent was killed since the host booted, so that its clients' connections may still be open.
     package var wasKilled = false
-    /// The last term in which this node was master of each group.
-    package var masterTerms: [WireID: UInt64] = [:]
-    /// For each group that this node got by a manual handover, that handover.
-    package var handovers: [WireID: LastingHandover] = [:]
-    /// The groups that this node was master of when the previous agent ended.
-    package var incumbencies: [WireID: Incumbency] = [:]
+    package var owners: [WireID: OwnerRecord] = [:]
     /// The saved history of each group's database role (primary or replica).
     package var roles: [WireID: RoleMemory] = [:]
     /// Each group's `handover-only` list in force.
@@ -72,9 +67,7 @@ extension Node {
 
     func of(_ group: WireID) -> GroupMemory {
       GroupMemory(
-        masterTerm: masterTerms[group] ?? 0,
-        handover: handovers[group],
-        incumbency: incumbencies[group],
+        owner: owners[group] ?? OwnerRecord(),
         role: roles[group],
         handoverOnly: handoverOnly[group],
         sharedFailures: sharedFailures[group] ?? [],

@@ -95,6 +95,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var lastingSince: UInt64?
   /// Set if the receiver has taken over provisionally, although the sender never lost its lease and stays master.
   package var servesOn: UnbrokenService?
+  /// Sent by a master to a node that it does not hear, or that is master too.
+  package var reception: Reception?
+  /// The sender's last term as master, if its hooks changed nothing on other hosts then.
+  package var hooklessTerm: UInt64?
   /// Whether the sender's gate is closed, so that it is master only until its kernel has removed the VIPs.
   package var isFenced: Bool = false
   /// The number of the round in which a master asks its backups to rerun their probes, before a probe moves the group.

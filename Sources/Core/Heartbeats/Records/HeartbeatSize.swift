@@ -75,6 +75,8 @@ extension GroupRecord {
     if resumes != nil { size += Self.blockSize + 8 }
     if lastingSince != nil { size += Self.blockSize + 8 }
     if servesOn != nil { size += Self.blockSize + 1 }
+    if reception != nil { size += Self.blockSize + 2 }
+    if hooklessTerm != nil { size += Self.blockSize + 8 }
     if isFenced { size += Self.blockSize }
     if recheck != nil { size += Self.blockSize + 4 }
     if rechecked != nil { size += Self.blockSize + 4 }

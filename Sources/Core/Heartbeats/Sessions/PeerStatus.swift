@@ -28,6 +28,10 @@ package struct PeerStatus: Hashable, Sendable {
   package let silentSince: Instant?
   /// Whether this host received any frame during the peer's last silence; nil if that is unknown.
   package let hadTraffic: Bool?
+  /// Whether the peer is not heard, and no frame has arrived since it fell silent.
+  package var receivesNothing: Bool = false
+  /// The time in the peer's last silence in which no frame came from any other host.
+  package var isolation: ClosedRange<Instant>?
   /// The evidence for the peer's death; nil if the peer is alive or was never heard.
   package let death: Death?
 
@@ -47,6 +51,8 @@ package struct PeerStatus: Hashable, Sendable {
     knowsSharedFailures = session.report.map { $0.version >= Version(0, 4, 0) } ?? false
     tellsSharedFailures = session.report.map { $0.version >= Version(0, 5, 0) } ?? false
     hadTraffic = session.traffic.hasReceived
+    receivesNothing = !isAlive && session.traffic.isQuiet
+    isolation = session.traffic.isolation(isSilent: !isAlive)
     guard case .dead(let lastHeard, let since, let death) = session.liveness else {
       (self.death, silentSince) = (nil, nil)
       return

@@ -75,8 +75,8 @@ final class HostEffects {
     defer { skipStaleHooks(after: effect, for: driver) }
     switch effect {
     // These are handled elsewhere: `limit` by the runner, `answer` by the driver, and the rest by `NodeEffects`.
-    case .limit, .answer, .send, .keepTerm, .keepMasterTerm, .keepRole, .keepHandoverOnly, .keepInterval, .keepVoters,
-      .keepMaintenance, .keepHandover, .keepIncumbency, .keepSharedFailures:
+    case .limit, .answer, .send, .keepTerm, .keepOwner, .keepRole, .keepHandoverOnly, .keepInterval, .keepVoters,
+      .keepMaintenance, .keepSharedFailures:
       break
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)
     case .allowAddresses(let until): kernel.deadline = until
@@ -94,7 +94,7 @@ final class HostEffects {
       drains.count(addresses, (group, operation), for: driver)
     case .forward(let group, let operation, let forwarding):
       drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
-    case .countFrames(let interfaces): countFrames(on: interfaces, for: driver)
+    case .countFrames(let interfaces, let anywhere): countFrames(on: interfaces, andAnywhere: anywhere, for: driver)
     case .stopForwarding(let group): drains.forwarder.stop(group)
     case .holdClients(let addresses, let time): holds.hold(addresses, for: time)
     case .refuseClients(let addresses, let time): refusals.hold(addresses, for: time)
@@ -138,9 +138,9 @@ final class HostEffects {
     return nil
   }
 
-  private func countFrames(on interfaces: Set<String>, for driver: NodeDriver) {
-    kernel.countFrames(on: interfaces) { [bound = driver.bound] count in
-      bound.execute { $0.handle(.framesCounted(count)) }
+  private func countFrames(on interfaces: Set<String>, andAnywhere: Bool, for driver: NodeDriver) {
+    kernel.countFrames(on: interfaces, andAnywhere: andAnywhere) { [bound = driver.bound] count, all in
+      bound.execute { $0.handle(.framesCounted(count, anywhere: all)) }
     }
   }
 

@@ -310,9 +310,18 @@ final class Kernel: Sendable {
 
   /// Counts the frames that some interfaces have received, without holding up a takeover. The completion gets nil if
   /// the kernel does not say, on a thread that may block.
-  func countFrames(on interfaces: Set<String>, _ completion: @escaping @Sendable (UInt64?) -> Void) {
+  func countFrames(
+    on interfaces: Set<String>,
+    andAnywhere: Bool,
+    _ completion: @escaping @Sendable (UInt64?, _ anywhere: UInt64?) -> Void
+  ) {
     reader.start()
-    reader.submit { _ in completion(FrameCounters.received(on: interfaces)) }
+    reader.submit { _ in
+      completion(
+        FrameCounters.received(on: interfaces),
+        andAnywhere ? FrameCounters.receivedAnywhere(including: interfaces) : nil
+      )
+    }
   }
 
   // MARK: On the calling thread

@@ -89,7 +89,7 @@ final class NodeDriver: HeartbeatReceiver {
   var leaseEnds: Instant? { node.lease.isRunning ? node.lease.ends : nil }
   var peers: [PeerSession] { ask { $0.sessions } }
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
-  func mayBeCutOff(from peer: String) -> Bool { ask { $0.mayBeCutOff(from: peer) } }
+  func isUnreached(in group: String) -> Bool { ask { $0.isUnreached(in: group) } }
   /// Whether this node holds the group's VIPs.
   func holds(_ group: WireID) -> Bool {
     ask { node in node.index(of: group).map { node.groups[$0].isHolding } ?? false }

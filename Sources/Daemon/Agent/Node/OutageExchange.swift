@@ -65,6 +65,7 @@ final class OutageExchange {
       event,
       at: BootClock.now,
       isServedElsewhere: { driver.isServedElsewhere(WireID(name: $0)) },
+      isUnreached: driver.isUnreached,
       health: { driver.health(of: WireID(name: $0)) }
     )
     if !ledger.found.isEmpty || !ledger.unrouted.isEmpty || ledger.hasDoubts { setTimer(for: driver) }
@@ -142,7 +143,7 @@ final class OutageExchange {
       return driver.holds(id) && driver.settings(of: id)?.delivery.isAnycast == true
     }
     review(shared, for: driver)
-    ledger.confirm(unless: driver.mayBeCutOff)
+    ledger.confirm(unless: driver.isUnreached)
     if ledger.hasDoubts { setTimer(for: driver) }
     publish(for: driver)
     for peer in driver.settings.peers {

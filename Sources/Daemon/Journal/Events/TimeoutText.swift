@@ -24,7 +24,7 @@ extension Stall {
     switch kind {
     case .lateness: "the agent woke up \(length.readable) late"
     case .pause: "this host was paused for \(length.readable)"
-    case .silence(let node): "\(node) was not heard for \(length.readable) longer than usual"
+    case .silence(let node): "heartbeats to or from \(node) were missing or late for \(length.readable)"
     }
   }
 

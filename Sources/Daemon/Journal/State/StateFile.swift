@@ -17,9 +17,13 @@ package struct StateFile: Codable, Equatable {
   /// The last term in which this node was master, by group name.
   var masterTerms: [String: UInt64]?
   /// The manual handovers that have made this node master, by group name.
-  var handovers: [String: Handover]?
+  var handovers: [String: OwnerRecord.ManualHandover]?
   /// The groups of which this node is master, by name.
-  var incumbencies: [String: Incumbency]?
+  var incumbencies: [String: OwnerRecord.Service]?
+  /// The ID of the peer that owns a group, by group name.
+  var owners: [String: UInt32]?
+  /// The groups whose `master` hook need not run again after a kill of the agent.
+  var masterHooks: [String: Bool]?
   /// The names of the probes whose failure all nodes share, by group name.
   var sharedFailures: [String: [String]]?
   var isInMaintenance = false
@@ -50,11 +54,6 @@ package struct StateFile: Codable, Equatable {
     package var address: String
     package var prefixLength: Int
     package var interface: String
-  }
-
-  struct Handover: Codable, Hashable {
-    var term: UInt64
-    var priorities: UInt64
   }
 
   /// Identifies a run of the agent. The boot ID tells whether the file comes from another boot or a cloned host.

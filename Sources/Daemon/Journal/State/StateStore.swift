@@ -56,9 +56,7 @@ package final class StateStore: Sendable {
       let names = Set(settings.groups.map(\.name))
       state.file.roles = state.file.roles?.filter { names.contains($0.key) }
       state.file.handoverOnly = state.file.handoverOnly?.filter { names.contains($0.key) }
-      state.file.masterTerms = state.file.masterTerms?.filter { names.contains($0.key) }
-      state.file.handovers = state.file.handovers?.filter { names.contains($0.key) }
-      state.file.incumbencies = state.file.incumbencies?.filter { names.contains($0.key) }
+      for name in state.file.ownedGroups.subtracting(names) { state.file[ownerOf: name] = OwnerRecord() }
       state.file.sharedFailures = state.file.sharedFailures?.filter { names.contains($0.key) }
       state.file.routing = settings.resources.map(\.description)
       state.lastServed.configure(
@@ -79,24 +77,11 @@ package final class StateStore: Sendable {
     }
   }
 
-  /// Keeps the last term in which this node was master of a group.
-  package func keepMasterTerm(_ term: UInt64, of group: WireID) {
+  package func keepOwner(_ record: OwnerRecord, of group: WireID) {
     change(at: .afterMoves) { state in
       guard let name = state.groups[group] else { return false }
-      if state.file.masterTerms == nil { state.file.masterTerms = [:] }
-      return state.file.masterTerms?.updateValue(term, forKey: name) != term
+      return exchange(&state.file[ownerOf: name], with: record) != record
     }
-  }
-
-  /// Stores the manual handover that has made this node master of a group; nil removes it.
-  package func keepHandover(_ handover: LastingHandover?, of group: WireID) {
-    let stored: StateFile.Handover? = handover.map { StateFile.Handover(term: $0.term, priorities: $0.priorities) }
-    keep(stored, of: group, in: \.handovers, at: .afterMoves)
-  }
-
-  /// Stores that this node is master of a group; nil removes the record.
-  package func keepIncumbency(_ incumbency: Incumbency?, of group: WireID) {
-    keep(incumbency, of: group, in: \.incumbencies, at: .afterMoves)
   }
 
   /// Stores the names of a group's probes whose failure all nodes share; an empty list removes the record.
@@ -232,11 +217,7 @@ extension StateFile {
       interval: longestIntervalMicroseconds.map { .microseconds($0) },
       voters: voters.map(Set.init)
     )
-    for (group, term) in masterTerms ?? [:] { memory.masterTerms[WireID(name: group)] = term }
-    for (group, incumbency) in incumbencies ?? [:] { memory.incumbencies[WireID(name: group)] = incumbency }
-    for (group, stored) in handovers ?? [:] {
-      memory.handovers[WireID(name: group)] = LastingHandover(term: stored.term, priorities: stored.priorities)
-    }
+    for group in ownedGroups { memory.owners[WireID(name: group)] = self[ownerOf: group] }
     for (group, probes) in sharedFailures ?? [:] { memory.sharedFailures[WireID(name: group)] = probes }
     for (group, role) in roles ?? [:] { memory.roles[WireID(name: group)] = role.memory }
     for (group, list) in handoverOnly ?? [:] { memory.handoverOnly[WireID(name: group)] = list.record }

@@ -13,7 +13,7 @@ struct TolerantStateFile: Decodable {
   private enum Field: String, CodingKey {
     case terms, isInMaintenance, maintenanceUntil, maintenanceMilliseconds, longestIntervalMicroseconds, addresses,
       routing, drains, agent, voters, roles, handoverOnly, lastServed, masterTerms, handovers, incumbencies,
-      sharedFailures
+      sharedFailures, owners, masterHooks
   }
 
   init(from decoder: any Decoder) throws {
@@ -47,8 +47,10 @@ struct TolerantStateFile: Decodable {
     if file.handoverOnly?.count != lists?.count { damaged.append(Field.handoverOnly.rawValue) }
     file.lastServed = take([String: LastServed.Entry].self, .lastServed, from: fields)
     file.masterTerms = take([String: UInt64].self, .masterTerms, from: fields)
-    file.incumbencies = take([String: Incumbency].self, .incumbencies, from: fields)
-    file.handovers = take([String: StateFile.Handover].self, .handovers, from: fields)
+    file.incumbencies = take([String: OwnerRecord.Service].self, .incumbencies, from: fields)
+    file.owners = take([String: UInt32].self, .owners, from: fields)
+    file.masterHooks = take([String: Bool].self, .masterHooks, from: fields)
+    file.handovers = take([String: OwnerRecord.ManualHandover].self, .handovers, from: fields)
     file.sharedFailures = take([String: [String]].self, .sharedFailures, from: fields)
     damaged.sort()
   }

@@ -94,6 +94,8 @@ final class ReasonCheck {
         record.term >= release.term, words.verdicts[host][other] == nil
       else { return nil }
       return "it has heard that it is master"
+    case .masterDeaf:
+      return world.hosts[other].port.since > 0 ? nil : "its port has always worked"
     default: return "that is no reason to take a group"
     }
   }
@@ -187,7 +189,7 @@ final class ReasonCheck {
     // The configuration may have lost the host that the group was on its way to.
     case .noMaster where state.agent?.node.settings.nodes.count != world.plan.nodes: return nil
     case .masterDead, .masterDied, .masterReleased, .masterRestarted, .handedOverBy, .successorFailed, .noMaster,
-      .started, .joined, .keptThough, .masterSilent, .tookPrecedence, .givenUp:
+      .started, .joined, .keptThough, .masterSilent, .masterDeaf, .tookPrecedence, .givenUp:
       return "that is no reason to let go"
     }
   }
@@ -277,7 +279,7 @@ extension Reason {
       .handedOverBy(let node, _, _), .handedOverTo(let node, _, _), .successorFailed(let node), .yielded(let node),
       .yieldedToIncumbent(let node), .yieldedToSuccessor(let node), .yieldedToPrimary(let node),
       .yieldedToRouted(let node), .yieldedUnheard(let node), .yieldedToOldMaster(let node), .yieldedToChosen(let node),
-      .masterSilent(let node, _), .tookPrecedence(let node):
+      .masterSilent(let node, _), .masterDeaf(let node, _), .tookPrecedence(let node):
       node
     case .givenUp, .joined, .started, .peersHeard, .listened, .noMaster, .noMajority, .late, .stoodStill, .leaseExpired,
       .ineligible,

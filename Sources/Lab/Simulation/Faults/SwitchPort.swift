@@ -1,5 +1,7 @@
 // Faults between a host and its switch. They hit heartbeats, clients, routers and the arbiter alike, and the carrier stays.
 
+import Base
+
 /// A host's port on the first network, which has the VIPs.
 package struct SwitchPort {
   package enum Trouble: String, Hashable, Sendable, CaseIterable {
@@ -13,14 +15,20 @@ package struct SwitchPort {
   }
 
   var troubles: Set<Trouble> = []
+  /// When the troubles last changed.
+  var since: Int64 = 0
 
   static let latency: Duration = .microseconds(100)
   /// The delay in a full queue, which is longer than the default timeout.
-  private static let queue: Duration = .milliseconds(400)
+  static let queue: Duration = .milliseconds(400)
 
   func sends(on path: Int = 0) -> Bool { passes(on: path, unless: .mute) }
   func receives(on path: Int = 0) -> Bool { passes(on: path, unless: .deaf) }
   func works(on path: Int = 0) -> Bool { sends(on: path) && receives(on: path) }
+  /// Whether frames arrive. None do while the first ones wait in a queue.
+  func delivers(on path: Int, at now: Int64) -> Bool {
+    receives(on: path) && (path > 0 || now - since >= receiveDelay.nanoseconds)
+  }
 
   var sendDelay: Duration { troubles.contains(.sendQueue) ? Self.queue : .zero }
   var receiveDelay: Duration { troubles.contains(.receiveQueue) ? Self.queue : .zero }
@@ -34,6 +42,7 @@ package struct SwitchPort {
 extension World {
   func setPort(of host: Int, _ troubles: Set<SwitchPort.Trouble>) {
     hosts[host].port.troubles = troubles
+    hosts[host].port.since = now
     for other in hosts.indices where other != host {
       for path in 0..<scenario.plan.paths {
         for (from, to) in [(host, other), (other, host)] {

@@ -58,7 +58,8 @@ extension Incident {
       .restartingHook: world.restartTime > .zero,
       .slowRestart: world.restartTime * 2 > .seconds(15),
       .lateListener: world.hosts[host].hooks == .launching(world.restartTime),
-      .backupHook: plan.hasHooks && plan.hasMasterHook,
+      .backupHook: (plan.hasHooks || plan.hasFinalHooks) && plan.hasMasterHook,
+      .whenFinal: plan.hasFinalHooks,
       .handoverOnly: !plan.manual.isEmpty,
     ]
     return Set([.kind(kind)] + facts.filter(\.value).keys.map(Circumstance.fact))

@@ -108,6 +108,7 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case lateListener = "late-listener"
     /// The `backup` and `fault` hooks do what the `master` hook does.
     case backupHook = "backup-hook"
+    case whenFinal = "when-final"
     case handoverOnly = "handover-only"
   }
 

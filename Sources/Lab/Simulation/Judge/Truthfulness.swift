@@ -44,6 +44,7 @@ struct Truthfulness {
     switch reason {
     case .masterDead(let node, _, _), .handedOverBy(let node, .unrouted, _), .handedOverBy(let node, .coverage, _):
       return wasAway(node)
+    case .masterDeaf(let node, _): return had(node) { $0.kind == .deaf }
     case .masterDied(let node), .masterRestarted(let node):
       return had(node) { $0.isAbsence && $0.kind.port == nil }
     case .masterReleased(let node):
@@ -65,8 +66,16 @@ struct Truthfulness {
     }
   }
 
+  private var queues: [Incident] { history.incidents.filter { $0.kind == .sendQueue || $0.kind == .receiveQueue } }
+
+  /// The times in which the server's clients get no answer, because the first frames still wait in a queue.
+  private var fillings: [ClosedRange<Int64>] {
+    queues.filter { $0.circumstances[group.index].contains(.fact(.master)) }
+      .map { $0.began...$0.began + SwitchPort.queue.nanoseconds }
+  }
+
   private var falseOutages: [Finding] {
-    let downtimes: [ClosedRange<Int64>] = group.stretches(until: world.now) { !$0.isServed }
+    let downtimes: [ClosedRange<Int64>] = group.stretches(until: world.now) { !$0.isServed } + fillings
     // An agent sees a fault begin and end only with a heartbeat, or with an attempt of its probe.
     let attempt: Duration = world.plan.hasProbes ? world.plan.probeInterval.scaled(by: 1 + ProbeSchedule.jitter) : .zero
     return group.outages.compactMap { began, host, outage in
@@ -95,7 +104,7 @@ struct Truthfulness {
 
   private var falseSplitBrain: Finding? {
     let overlaps: [ClosedRange<Int64>] = group.stretches(until: world.now) { $0.answering.count > 1 }
-    let memory: Int64 = world.checks.answers.settling(world)
+    let memory: Int64 = world.checks.answers.settling(world) + (queues.isEmpty ? 0 : SwitchPort.queue.nanoseconds)
     // A second master may be heard, and its rival yield, before its kernel has added the VIPs.
     let adding: Int64 = Duration.milliseconds(1).nanoseconds
     return group.splitBrains.first { report in

@@ -21,6 +21,8 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
   case debounce, weight, drop, role, bgp
   case handoverOnly = "handover-only"
   case timeout
+  /// Every state hook restarts the service, but only when a move is final.
+  case finalHooks = "final-hooks"
 
   /// The cluster with some settings, before any agent has started.
   static func scenario(with settings: [Setting]) -> Scenario {
@@ -44,6 +46,9 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
     case .slowHooks: plan.hasHooks = true
     case .hooksWithRideThrough: (plan.hasHooks, plan.rideThrough) = (true, .seconds(3))
     case .quickRestartHook, .slowRestartHook, .lateListener: plan.hasMasterHook = true
+    case .finalHooks:
+      plan.hasMasterHook = true
+      plan.hasFinalHooks = true
     case .secondPath: plan.paths = 2
     case .twoProbes: plan.hasSecondProbe = true
     case .keepWhenFull: plan.keepsWhenFull = true
@@ -64,7 +69,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
   private var hooks: Command.Hooks? {
     switch self {
     case .slowHooks: .quick(Plan.hookTimeout * 9 / 10)
-    case .quickRestartHook: .restarting(.milliseconds(300))
+    case .quickRestartHook, .finalHooks: .restarting(.milliseconds(300))
     case .slowRestartHook: .restarting(.seconds(10))
     default: nil
     }

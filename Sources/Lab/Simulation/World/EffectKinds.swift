@@ -18,9 +18,9 @@ extension Command.EffectKind {
       case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
         .announce
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
-        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepHandoverOnly, .keepMasterTerm, .keepHandover,
+        .holdClients, .keepSockets, .refuseClients, .keepRole, .keepHandoverOnly, .keepOwner,
         .retimeGate,
-        .countFrames, .keepIncumbency, .keepSharedFailures:
+        .countFrames, .keepSharedFailures:
         .keep
       case .answer: .answer
       }

@@ -25,9 +25,8 @@ extension World {
       voters: hosts[host].voters
     )
     (memory.roles, memory.handoverOnly) = (hosts[host].roles, hosts[host].manual)
-    (memory.masterTerms, memory.handovers) = (hosts[host].masterTerms, hosts[host].handovers)
+    memory.owners = hosts[host].owners
     memory.sharedFailures = hosts[host].sharedFailures
-    memory.incumbencies = hosts[host].incumbencies
     memory.wasKilled = exchange(&hosts[host].kernel.gate.isInstalled, with: plan.hasGate)
     let node = Node(
       settings: settings,
@@ -145,10 +144,13 @@ extension World {
     agent.leaseEnds = agent.node.lease.isRunning ? agent.node.lease.ends : nil
     let effects = agent.node.handle(input, at: time, using: &hosts[host].nodeDice)
     checks.nodes.look(at: host, after: input, effects, self)
-    if agent.outages.hasDoubts { collectOutages(of: host) }
     agent.runner = EffectRunner(effects)
     perform(host, incarnation)
     guard hosts[host].agent?.incarnation == incarnation else { return }
+    if agent.outages.hasDoubts {
+      agent.outages.confirm(unless: agent.node.isUnreached)
+      collectOutages(of: host)
+    }
     setTimer(of: host)
   }
 
@@ -156,10 +158,14 @@ extension World {
   func countFrames(_ host: Int) {
     guard let incarnation = hosts[host].agent?.incarnation else { return }
     let state: SimulatedHost = hosts[host]
-    if !state.isAsleep, (0..<plan.paths).contains(where: { !state.isDown($0) && state.port.receives(on: $0) }) {
+    if !state.isAsleep, (0..<plan.paths).contains(where: { !state.isDown($0) && state.port.delivers(on: $0, at: now) })
+    {
       state.frames += 1
     }
-    schedule(.input(.framesCounted(hosts[host].frames), host: host, incarnation: incarnation), in: .microseconds(100))
+    schedule(
+      .input(.framesCounted(state.frames, anywhere: state.frames), host: host, incarnation: incarnation),
+      in: .microseconds(100)
+    )
   }
 
   // MARK: Time

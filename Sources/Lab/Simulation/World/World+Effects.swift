@@ -119,8 +119,8 @@ extension World {
       note("answers request \(request): \(words(answer))", of: host)
       checks.promises.answered(request, self)
       judge.operators.answered(request, answer)
-    case .keepHandoverOnly, .keepRole, .keepTerm, .keepMasterTerm, .keepHandover, .keepInterval, .keepVoters,
-      .keepMaintenance, .keepIncumbency, .keepSharedFailures:
+    case .keepHandoverOnly, .keepRole, .keepTerm, .keepOwner, .keepInterval, .keepVoters,
+      .keepMaintenance, .keepSharedFailures:
       store(effect, host)
     case .left: leave(host)
     }
@@ -133,9 +133,7 @@ extension World {
     case .keepHandoverOnly(let group, let record): hosts[host].manual[group] = record
     case .keepRole(let group, let memory): hosts[host].roles[group] = memory
     case .keepTerm(let group, let term): hosts[host].terms[group] = term
-    case .keepMasterTerm(let group, let term): hosts[host].masterTerms[group] = term
-    case .keepHandover(let group, let handover): hosts[host].handovers[group] = handover
-    case .keepIncumbency(let group, let incumbency): hosts[host].incumbencies[group] = incumbency
+    case .keepOwner(let group, let record): hosts[host].owners[group] = record
     case .keepSharedFailures(let group, let names): hosts[host].sharedFailures[group] = names
     case .keepInterval(let interval): hosts[host].longestInterval = interval
     case .keepVoters(let names): hosts[host].voters = Set(names)
@@ -361,7 +359,7 @@ extension Effect {
   /// Whether nothing that happens to the agent can come right before or after it.
   fileprivate var isBookkeeping: Bool {
     switch self {
-    case .limit, .allowAddresses, .beat, .notifyHook, .keepMasterTerm, .keepHandover, .keepIncumbency, .retimeGate,
+    case .limit, .allowAddresses, .beat, .notifyHook, .keepOwner, .retimeGate,
       .countFrames, .keepSharedFailures:
       true
     default: false

@@ -54,6 +54,10 @@ extension World {
 
   /// Hooks run one at a time. Returns how long it is until this one has ended.
   private func queueRestart(of host: Int, _ incarnation: Int, for span: Duration, waiting: Duration) -> Duration {
+    // A `master` hook that has not begun is skipped when the node lets go, so the new one takes its place.
+    if !plan.hasHooks, !plan.hasFinalHooks, plan.groups == 1, hosts[host].hooksEnd > now + waiting.nanoseconds {
+      return .nanoseconds(hosts[host].hooksEnd - now)
+    }
     let start: Int64 = max(now + Duration.milliseconds(5).nanoseconds, hosts[host].hooksEnd)
     hosts[host].hooksEnd = start + waiting.nanoseconds
     queue.schedule(.serviceRestarts(host: host, incarnation: incarnation, span), at: start)

@@ -23,7 +23,7 @@ extension World {
   private func measureOutages(after event: Event, _ host: Int) {
     guard let agent = hosts[host].agent else { return }
     let time: Instant = hosts[host].clock.time(at: now)
-    agent.outages.note(event, at: time) { name in
+    agent.outages.note(event, at: time, isUnreached: agent.node.isUnreached) { name in
       agent.node.index(of: WireID(name: name)).map { agent.node.groups[$0].health }
     }
     collectOutages(of: host)
@@ -32,7 +32,6 @@ extension World {
   func collectOutages(of host: Int) {
     guard let agent = hosts[host].agent else { return }
     let time: Instant = hosts[host].clock.time(at: now)
-    agent.outages.confirm(unless: agent.node.mayBeCutOff)
     for outage in exchange(&agent.outages.found, with: []) {
       judge.history?.record(outage, began: now - (time - outage.from).nanoseconds, of: host, self)
     }

@@ -19,6 +19,11 @@ struct SmallCluster {
     var isDown: Bool = false
     /// It runs, and no heartbeat gets to it or from it.
     var isCut: Bool = false
+    /// It sends nothing, or receives nothing.
+    var isMute = false
+    var isDeaf = false
+    /// It receives frames on another network even while it is cut off.
+    var hasSecondNetwork = false
     /// The frames that it has received.
     var frames: UInt64 = 0
     /// Its heartbeats are those of 0.1.0.
@@ -110,10 +115,8 @@ struct SmallCluster {
     for effect in hosts[host].effects {
       switch effect {
       case .keepTerm(let group, let term): memory.terms[group] = term
-      case .keepMasterTerm(let group, let term): memory.masterTerms[group] = term
+      case .keepOwner(let group, let record): memory.owners[group] = record
       case .keepSharedFailures(let group, let names): memory.sharedFailures[group] = names
-      case .keepIncumbency(let group, let incumbency): memory.incumbencies[group] = incumbency
-      case .keepHandover(let group, let handover): memory.handovers[group] = handover
       case .keepRole(let group, let role): memory.roles[group] = role
       default: break
       }
@@ -147,8 +150,10 @@ struct SmallCluster {
     hosts[host].effects.append(effect)
     switch effect {
     case .countFrames:
-      if !hosts[host].isCut { hosts[host].frames += 1 }
-      inputs.append((host, .framesCounted(hosts[host].frames)))
+      if !hosts[host].isCut, !hosts[host].isDeaf { hosts[host].frames += 1 }
+      let elsewhere = hosts[host].hasSecondNetwork ? UInt64(now.nanoseconds) : 0
+      inputs.append((host, .framesCounted(hosts[host].frames, anywhere: hosts[host].frames + elsewhere)))
+    case .send(_, let peer) where hosts[host].isMute || hosts[peer].isDeaf: break
     case .send(var heartbeat, let peer) where !hosts[host].isCut && !hosts[peer].isCut:
       if hosts[host].isOld { heartbeat.version = Version(0, 1, 0) }
       if hosts[peer].isOld { for index in heartbeat.groups.indices { heartbeat.groups[index].drain = nil } }
@@ -173,6 +178,7 @@ struct SmallCluster {
       for peer in hosts.indices where peer != host {
         inputs.append((peer, .advertisement(group: group, advertisement, from: addresses[host], to: addresses[peer])))
       }
+    case .notifyHook(let group, let change) where change.to == .master: inputs.append((host, .hookEnded(group: group)))
     case .runHook(let group, let operation, _, _):
       inputs.append((host, .hookFinished(group: group, operation: operation, refusal: nil)))
     case .probeAfresh(let group, let names):

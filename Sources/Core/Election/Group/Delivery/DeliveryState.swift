@@ -1,5 +1,5 @@
 // The part of a group that brings clients to this node and carries their connections across a move: announcements,
-// routes, drains and ride-through. The election decides where the group goes, and only this part depends on the group's
+// routes, drains and held resets. The election decides where the group goes, and only this part depends on the group's
 // `Delivery` settings.
 
 import Base
@@ -7,7 +7,7 @@ import Heartbeats
 import Settings
 
 struct DeliveryState: Hashable, Codable, Sendable {
-  var rideThrough = RideThrough()
+  var hold = ResetHold()
   var bgpSessions = BGPSessionWatch()
   private var announcer = Announcer()
   private var drain: Drain?
@@ -28,17 +28,12 @@ struct DeliveryState: Hashable, Codable, Sendable {
   var announced: [VirtualAddress] { announcer.addresses }
   var awaitsPrepending: Bool { announcer.awaitsPrepending }
 
-  /// Fills in the drain, forwarding and ride-through fields of the group's record in a heartbeat.
+  /// Fills in the drain and forwarding fields of the group's record in a heartbeat.
   ///
   /// - Parameter offer: Set while this master offers the group, so that the successor learns of the planned drain.
   func report(in record: inout GroupRecord, to node: String?, offer: DrainRules?, at now: Instant) {
     record.drain = (drain ?? offer?.plan(for: record.cause, notAfter: servesUntil))?.record(at: now)
-    record.awaitsReturn = rideThrough.awaitsReturn
-    if record.state == .master {
-      record.displaced = rideThrough.displaced
-    } else {
-      record.drainLoss = drainLoss?.report(toPeer: node != nil, at: now)
-    }
+    if record.state != .master { record.drainLoss = drainLoss?.report(toPeer: node != nil, at: now) }
     if let node {
       (record.forwards, record.forwardingFault) = (forwarder.forwards(to: node), forwarder.fault(for: node))
     }
@@ -287,7 +282,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
   /// - Parameter isCopy: Whether the group also continues under its old name, which keeps the open connections.
   mutating func rename(from id: WireID, isCopy: Bool, _ pass: inout Pass) {
     guard isCopy else { return forwarder.stop(id, &pass) }
-    (drain, forwarder, rideThrough) = (nil, Forwarder(), RideThrough())
+    (drain, forwarder, hold) = (nil, Forwarder(), ResetHold())
   }
 
   /// Ends the drain and the forwarding, because a reload has changed the group's VIPs or name, or removed the group.

@@ -33,7 +33,6 @@ struct Handovers: Hashable, Codable, Sendable {
   /// The index of the last live master that was seen, or of the successor to which the group was released.
   var lastMaster: Int?
   private(set) var unaccepted: UnacceptedRelease?
-  var lasting: LastingHandover?
   /// Whether this node's preemption is suspended, because the operator moved the group from it to a VRRP router or an
   /// earlier release, which cannot report a manual handover itself.
   var isPreemptionHeld: Bool = false
@@ -63,7 +62,7 @@ struct Handovers: Hashable, Codable, Sendable {
     pass.wait(for: .phaseRepeat, until: handover.repeatAt)
   }
 
-  mutating func notePromotion() { (current, lastMaster, isPreemptionHeld) = (nil, nil, false) }
+  mutating func notePromotion() { (current, lastMaster) = (nil, nil) }
 
   mutating func noteUnaccepted(_ release: UnacceptedRelease) {
     (unaccepted, lastMaster, isPreemptionHeld) = (release, nil, false)

@@ -33,6 +33,42 @@ struct HookLedger: Hashable, Codable, Sendable {
   var endedAt: Instant?
   /// Whether the `backup` hook has been notified, and no hook of the group has ended since.
   var awaitsBackupHook: Bool = false
+  /// Since when a state hook has waited for a hiccup to end.
+  var waitsSince: Instant?
+  /// Whether the `master` hook was due again when a hiccup began.
+  var owesRerun: Bool = false
+  /// The highest term whose master has reported that its hooks changed nothing on other hosts.
+  var hooklessTerm: UInt64 = 0
+  private var trace: Trace = .possible
+
+  /// The effect on other hosts of the `master` hook in this node's last mastership.
+  private enum Trace: Hashable, Codable {
+    case none, possible
+    /// It has run once, and had no effect if the host was isolated throughout.
+    case run(since: Instant)
+  }
+
+  /// Goes on from the `master` hook of an agent that was killed.
+  mutating func resume() { notified = .master }
+
+  // MARK: Effects on other hosts
+
+  mutating func notePromotion() { trace = notified == .master ? .possible : .none }
+
+  /// Whether another master need not undo the work of this node's hooks.
+  func hasChangedNothing(mayBeCutOff: Bool, _ settings: GroupSettings, _ context: Context) -> Bool {
+    guard settings.hooks[.master] != nil, settings.hooks[.beforePromote] == nil else { return false }
+    guard mayBeCutOff, case .run(let start) = trace else { return trace == .none }
+    let end: Instant = endedAt.flatMap { $0 >= start ? $0 : nil } ?? context.now
+    return context.peers.contains { $0.isolation.map { $0.contains(start) && $0.contains(end) } ?? false }
+  }
+
+  /// Forgets a `master` hook that ran in isolation, now that this node is known to have reached nobody.
+  mutating func annul(_ settings: GroupSettings, _ context: Context) {
+    guard hasChangedNothing(mayBeCutOff: true, settings, context) else { return }
+    trace = .none
+    endedAt = nil
+  }
 
   // MARK: Notifying
 
@@ -44,12 +80,17 @@ struct HookLedger: Hashable, Codable, Sendable {
     _ settings: GroupSettings,
     _ pass: inout Pass
   ) {
+    waitsSince = nil
     guard state != notified else { return }
+    if state == .master { trace = .run(since: pass.now) }
     let transition = Transition(from: notified, to: state, term: term, reason: reason)
     (notified, isOutdated) = (state, false)
     awaitsBackupHook =
       state == .backup && settings.hooks[.backup] != nil && settings.probes.contains(where: \.kind.testsService)
-    if let hook = Hook(state), settings.hooks[hook] != nil {
+    // With `when-final`, this also tells the agent to skip a `master` hook that has not begun.
+    if let hook = Hook(state),
+      settings.hooks[hook] != nil || settings.runHooks == .whenFinal && transition.from == .master
+    {
       pass.emit(.notifyHook(group: WireID(name: settings.name), transition))
     }
   }
@@ -63,10 +104,12 @@ struct HookLedger: Hashable, Codable, Sendable {
     return true
   }
 
-  /// Notifies an outdated hook again, unless the state has changed meanwhile.
+  /// Runs the last hook again, unless the state has changed meanwhile.
   mutating func renotify(_ transition: Transition, of group: WireID, _ pass: inout Pass) {
     isOutdated = false
-    if notified == transition.to { pass.emit(.notifyHook(group: group, transition)) }
+    guard notified == transition.to else { return }
+    if notified == .master { trace = .possible }
+    pass.emit(.notifyHook(group: group, transition))
   }
 
   // MARK: Waiting

@@ -36,6 +36,9 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   /// Whether the peer reports being eligible although the `handover-only` list in force names it. `record` is then
   /// altered to say that the peer awaits the operator.
   private(set) var isOverruled: Bool = false
+  /// Until when the peer is disregarded as a master, because it receives no frames.
+  var deafUntil: Instant?
+  var isDeaf: Bool { deafUntil != nil }
 
   init(joinedAt: Instant? = nil) { self.joinedAt = joinedAt }
 

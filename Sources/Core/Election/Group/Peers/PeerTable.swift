@@ -35,9 +35,9 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   // MARK: Members
 
-  /// The last report of a node that is alive.
+  /// The last report of a node that is alive, and is no deaf master.
   func report(of node: Int, _ context: Context) -> GroupRecord? {
-    context.peers[node].isAlive ? peers[node].record : nil
+    context.peers[node].isAlive && !peers[node].isDeaf ? peers[node].record : nil
   }
 
   /// The other nodes that have a priority in the group.
@@ -98,7 +98,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   /// Returns the live peers that report being master.
   func masters(_ context: Context) -> [Int] {
-    indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master }
+    indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master && !peers[$0].isDeaf }
   }
 
   /// Returns the live peers that report being master and whose gate is open.
@@ -121,7 +121,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   /// Whether a live peer other than `other` is master in `term` or a later term.
   func hasMaster(besides other: Int, since term: UInt64 = 0, _ context: Context) -> Bool {
-    for node in indices where node != other && context.peers[node].isAlive {
+    for node in indices where node != other && context.peers[node].isAlive && !peers[node].isDeaf {
       if peers[node].record?.state == .master, peers[node].record?.term ?? 0 >= term { return true }
     }
     return false

@@ -19,7 +19,9 @@ package struct SettingsIndex: Hashable, Codable, Sendable {
   let servesNothing: Bool
   /// The upper limit to which stalls can raise the adaptive timeout.
   let longestTimeout: Duration
-  let longestRideThrough: Duration
+  /// The interfaces of all VIPs.
+  let interfaces: Set<String>
+  let hasMasterHook: Bool
 
   init(_ settings: ClusterSettings, fingerprint: UInt64) {
     members = Members(settings)
@@ -32,6 +34,7 @@ package struct SettingsIndex: Hashable, Codable, Sendable {
     pacing = settings.pacing
     servesNothing = !settings.serves(settings.here)
     longestTimeout = AdaptiveTimeout.limit(of: settings)
-    longestRideThrough = settings.groups.reduce(.zero) { max($0, $1.rideThrough) }
+    interfaces = Set(settings.groups.flatMap { $0.virtualAddresses.map(\.interface) })
+    hasMasterHook = settings.groups.contains { $0.hooks[.master] != nil }
   }
 }

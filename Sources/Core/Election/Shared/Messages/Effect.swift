@@ -50,8 +50,9 @@ package enum Effect: Hashable, Sendable {
   case drainAddresses(group: WireID, operation: UInt64, [VirtualAddress])
   /// Count this host's connections to these addresses; answered by `Input.connectionsCounted` with the same operation.
   case countConnections(group: WireID, operation: UInt64, [VirtualAddress])
-  /// Count the frames that these interfaces have received; answered by `Input.framesCounted`.
-  case countFrames(interfaces: Set<String>)
+  /// Count the frames that these interfaces have received, and perhaps those from any other host; answered
+  /// by `Input.framesCounted`.
+  case countFrames(interfaces: Set<String>, andAnywhere: Bool)
   /// Replace the group's rules for forwarding to draining nodes; answered by `Input.forwardingChanged` with the same
   /// operation.
   case forward(group: WireID, operation: UInt64, Forwarding)
@@ -96,12 +97,8 @@ package enum Effect: Hashable, Sendable {
   case answer(request: UInt64, HandoverAnswer)
   /// Save the group's highest known term in the state file.
   case keepTerm(group: WireID, UInt64)
-  /// Save in the state file the last term in which this node was the group's master.
-  case keepMasterTerm(group: WireID, UInt64)
-  /// Save in the state file that this node got the group by a manual handover. Nil clears the entry.
-  case keepHandover(group: WireID, LastingHandover?)
-  /// Save in the state file whether this node is the group's master, so that it can resume after a restart.
-  case keepIncumbency(group: WireID, Incumbency?)
+  /// Save the group's owner in the state file.
+  case keepOwner(group: WireID, OwnerRecord)
   /// Save in the state file the names of the probes whose failure all nodes share. An empty list clears the entry.
   case keepSharedFailures(group: WireID, [String])
   /// Save the promotion history of the group's database in the state file.
@@ -129,7 +126,7 @@ extension Effect {
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
-      .keepHandoverOnly, .keepMasterTerm, .keepHandover, .keepIncumbency, .keepSharedFailures, .countFrames:
+      .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames:
       false
     }
   }

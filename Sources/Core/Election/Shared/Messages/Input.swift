@@ -76,7 +76,7 @@ package enum Input: Hashable, Codable, Sendable {
   /// `baton drill` injects faults until the given time, so they do not count against the hosts. Nil ends the drill.
   case drill(until: Instant?)
   /// The result of `Effect.countFrames`. Nil if the kernel could not provide the count.
-  case framesCounted(UInt64?)
+  case framesCounted(UInt64?, anywhere: UInt64?)
   /// The operator turns maintenance on or off. With a nil `until`, maintenance has no time limit.
   case maintenance(on: Bool, until: Instant?)
   /// The configuration was reloaded; the cluster, the nodes' names and this node's identity are unchanged. The caller

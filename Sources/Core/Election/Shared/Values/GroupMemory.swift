@@ -1,30 +1,47 @@
 // The facts about a group that survive a restart of the agent.
 
+import Base
 import Heartbeats
 
-/// A record that this node became master by a manual handover, which suspends failback.
-package struct LastingHandover: Hashable, Codable, Sendable {
-  /// The term in which this node received the group.
-  package let term: UInt64
-  /// A hash of the nodes' priorities at the time of the handover.
-  package let priorities: UInt64
+/// A group's owner, which is its last final master, and this node's last mastership.
+package struct OwnerRecord: Hashable, Codable, Sendable {
+  package enum Owner: Hashable, Codable, Sendable {
+    case here
+    case peer(WireID)
 
-  package init(term: UInt64, priorities: UInt64) { (self.term, self.priorities) = (term, priorities) }
-}
+    package var peer: WireID? { if case .peer(let id) = self { id } else { nil } }
+  }
 
-/// How this node serves a group as master, or served it until a stall, crash or lost link interrupted it.
-package enum Incumbency: String, Hashable, Codable, Sendable {
-  case serving
-  /// The node keeps the group although it is unhealthy.
-  case keeping
+  package enum Service: String, Hashable, Codable, Sendable {
+    case serving
+    /// The node keeps the group although it is unhealthy.
+    case keeping
+  }
+
+  package struct ManualHandover: Hashable, Codable, Sendable {
+    /// The term in which this node received the group.
+    package let term: UInt64
+    /// A hash of the nodes' priorities at that time.
+    package let priorities: UInt64
+  }
+
+  /// Nil while no owner is known.
+  package var owner: Owner?
+  /// The last term in which this node was master; 0 if it never was.
+  package var masterTerm: UInt64 = 0
+  /// How this node serves the group, or served it until a hiccup.
+  package var service: Service?
+  /// The manual handover that has made this node the owner, and suspends failback.
+  package var handover: ManualHandover?
+  /// Whether the last state hook was `master` and has ended. Only kept with `run-hooks: when-final`.
+  package var hasRunMasterHook: Bool = false
+
+  package init() {}
 }
 
 /// One group's entries in the state file.
 struct GroupMemory {
-  /// The last term in which this node was master; 0 if it never was.
-  let masterTerm: UInt64
-  let handover: LastingHandover?
-  let incumbency: Incumbency?
+  let owner: OwnerRecord
   let role: RoleMemory?
   let handoverOnly: HandoverOnlyRecord?
   /// The names of the probes whose failure all nodes shared.

@@ -19,6 +19,8 @@ package enum Reason: Hashable, Codable, Sendable {
   case joined
   /// The master fell silent.
   case masterDead(node: String, silence: Duration, challenges: Int)
+  /// The master is heard, but receives no frames.
+  case masterDeaf(node: String, for: Duration)
   /// The master's guardian said that the agent is gone and its addresses released.
   case masterDied(node: String)
   /// The master gave the group up by itself.
@@ -91,6 +93,7 @@ extension Reason: CustomStringConvertible {
     case .joined: "joined the other nodes that serve the anycast group"
     case .masterDead(let node, let silence, let challenges):
       "master \(node) is dead: silent for \(silence.readable), \(challenges) liveness checks unanswered"
+    case .masterDeaf(let node, let span): "master \(node) has received no frames for \(span.readable)"
     case .masterDied(let node): "the agent on master \(node) died or hung, and its guardian released the group"
     case .masterReleased(let node): "master \(node) released the group"
     case .masterSilent(let node, let silence): "no advertisement from master \(node) for \(silence.readable)"
@@ -133,7 +136,7 @@ extension Reason: CustomStringConvertible {
     case .peersHeard: 2
     case .listened: 3
     case .noMaster: 4
-    case .masterDead: 5
+    case .masterDead, .masterDeaf: 5
     case .masterReleased: 6
     case .masterRestarted: 7
     case .handedOverBy: 8

@@ -1,0 +1,71 @@
+// A master that receives no frames serves nobody, whatever it believes. Docs/Design/Election.md#a-master-that-receives-nothing
+
+import Base
+import Heartbeats
+import Settings
+
+extension Group {
+  /// Whether this master has reached nobody, while the other one was connected.
+  func wasCutOff(from master: Int, _ context: Context) -> Bool {
+    guard let record = peers[master].record, reception(towards: master, context)?.isUnreached == true else {
+      return false
+    }
+    return record.reception?.hadTraffic ?? record.servesOn?.hadTraffic ?? false
+  }
+
+  /// Returns this master's report for a node that may be master too.
+  func reception(towards node: Int, _ context: Context) -> Reception? {
+    guard let mastership = state.mastership, case .native = election, settings.priorities[node] != nil,
+      peers[node].record?.state ?? .master == .master, let hadTraffic = context.peers[node].hadTraffic
+    else { return nil }
+    return Reception(
+      hadTraffic: hadTraffic,
+      isUnreached: !hadTraffic && mastership.isUnwitnessed,
+      isDeaf: context.peers[node].receivesNothing,
+      announcements: state.holding?.rounds ?? 0
+    )
+  }
+
+  /// Disregards the masters that are heard but receive nothing, and notes when a takeover has been seen by others.
+  mutating func reviewReception(_ pass: inout Pass) {
+    for node in peers.indices { reviewDeafness(of: node, &pass) }
+    guard state.mastership?.isUnwitnessed == true, !peers.knowsOtherMaster(of: settings, pass.context),
+      peers.members(of: settings, pass.context).allSatisfy({ node in
+        pass.context.peers[node].isAlive ? peers[node].record != nil : pass.context.peers[node].hadTraffic == true
+      })
+    else { return }
+    state.updateMastership { $0.isUnwitnessed = false }
+  }
+
+  private mutating func reviewDeafness(of node: Int, _ pass: inout Pass) {
+    guard let start = pass.context.peers[node].oneWaySince, let reception = peers[node].record?.reception else {
+      return peers[node].deafUntil = nil
+    }
+    if reception.isDeaf {
+      guard peers[node].isDeaf || waitForFrames(on: node, since: start, &pass) == .over else { return }
+      if !peers[node].isDeaf { announceAnew(pass.context) }
+      peers[node].deafUntil = Instant(nanoseconds: .max)
+    } else if let former = peers[node].deafUntil {
+      // Frames reach it again, and this node's heartbeats may be about to.
+      let end: Instant = min(former, pass.now + .seconds(1))
+      peers[node].deafUntil = pass.wait(for: .oneWayRival, until: end) == .over ? nil : end
+    }
+  }
+
+  /// Returns `.over` once a master that reports no frames is believed to be deaf, and not just idle.
+  private func waitForFrames(on master: Int, since start: Instant, _ pass: inout Pass) -> Wait {
+    let detection: Duration = pass.context.timing.detectionTime()
+    guard !needsMajority, pass.wait(for: .oneWayRival, until: start + detection) == .over else { return .pending }
+    if isMaster || peers.hasMaster(besides: master, pass.context) { return .over }
+    // This node may be the one that is mute, so it takes over only where a second master does no harm.
+    guard settings.rideThrough > .zero, settings.hooks.isEmpty || settings.runHooks == .whenFinal else {
+      return .pending
+    }
+    guard settings.supports(.announce) else { return peers[master].record?.unrouted ?? 0 > 0 ? .over : .pending }
+    guard pass.wait(for: .oneWayRival, until: start + max(detection * 4, .seconds(1))) == .pending else { return .over }
+    // These frames reach a master that only misses the heartbeats.
+    pass.emit(.askForOwners(group: id, settings.virtualAddresses))
+    pass.wait(for: .oneWayRival, until: pass.now + detection)
+    return .pending
+  }
+}

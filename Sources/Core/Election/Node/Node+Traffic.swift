@@ -1,0 +1,38 @@
+// Counts this host's received frames while a peer is silent. Docs/Design/Election.md#a-master-that-receives-nothing
+
+import Base
+import Heartbeats
+import Settings
+
+extension Node {
+  /// Asks for the counters when a peer falls silent, and then with each heartbeat until they change.
+  mutating func watchTraffic(_ turn: inout Turn) {
+    var isWanted: Bool = false
+    for index in sessions.indices where !sessions[index].isOnDemand {
+      if !isMissed(sessions[index], at: turn.now) {
+        sessions[index].traffic.noteContact(at: turn.now, interval: settings.interval)
+      } else if sessions[index].traffic.noteSilence(since: sessions[index].lastHeard, at: turn.now) {
+        isWanted = true
+      }
+    }
+    guard isWanted else { return }
+    let interfaces: Set<String> = links.reach.interfaces.union(settingsIndex.interfaces)
+    turn.outbox.effects.append(.countFrames(interfaces: interfaces, andAnywhere: settingsIndex.hasMasterHook))
+  }
+
+  private func isMissed(_ session: PeerSession, at now: Instant) -> Bool {
+    guard case .alive(let heard) = session.liveness else { return true }
+    return now - heard > settings.interval * 3 / 2 && sendsAsOften(session)
+  }
+
+  mutating func noteFrames(_ count: UInt64?, anywhere: UInt64?, at now: Instant) {
+    for index in sessions.indices { sessions[index].traffic.counted(count, anywhere: anywhere, at: now) }
+  }
+
+  /// Whether this node has taken a group over where no client may have seen it.
+  package func isUnreached(in group: String) -> Bool {
+    guard sessions.contains(where: { $0.traffic.hasReceived == false }), let index = index(of: WireID(name: group))
+    else { return false }
+    return groups[index].state.mastership?.isUnwitnessed == true
+  }
+}
