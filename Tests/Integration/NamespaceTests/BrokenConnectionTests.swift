@@ -26,11 +26,11 @@ struct BrokenConnectionTests {
         pair.alpha,
         "table inet mute { chain o { type filter hook output priority 0; tcp sport 7000 drop; }; }"
       )
-      try pair.inject(.oneWay(from: pair.alpha, to: pair.beta))
+      try pair.nft(pair.beta, "table inet deaf { chain i { type filter hook input priority 0; policy drop; }; }")
       try pair.wait(for: "alpha to abort its sockets") { connections.allSatisfy(\.isServerEnded) }
       #expect(connections.allSatisfy { !$0.isClientEnded })
       try pair.nft(pair.alpha, "delete table inet mute")
-      try pair.heal()
+      try pair.nft(pair.beta, "delete table inet deaf")
       try pair.waitUntilSettled(master: pair.alpha)
       try pair.wait(for: "the clients to be reset") { connections.allSatisfy(\.isClientEnded) }
     }

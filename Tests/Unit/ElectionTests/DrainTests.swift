@@ -13,6 +13,7 @@ extension SmallCluster {
   fileprivate static func make(nodes: Int = 2, _ change: (inout Plan) -> Void = { _ in }) throws -> SmallCluster {
     var plan = Plan()
     (plan.nodes, plan.preempt) = (nodes, false)
+    plan.rideThrough = .zero
     change(&plan)
     var cluster = try SmallCluster(plan) { ($0.delivery, $0.safety) = (.link(.init(drain: .seconds(3))), .available) }
     if plan.hasProbes {

@@ -29,7 +29,7 @@ struct SweepTests {
       ("", "handover a web to b; advance 1s; inflict reload on standby; stop b", [.handoverUndone]),
       ("hooks on", "inflict power 1s on master; hooks a refuse 1ms", [.restless]),
       ("ride-through 0s", "inflict stall 1s on master", [.connectionLost]),
-      ("preempt off", "inflict stall 1s on master", [.placeLost]),
+      ("preempt off\nride-through 0s", "inflict stall 1s on master", [.placeLost]),
       ("drain 9s", "connect web 8s; handover a web; advance 1s; inflict reload on master; crash a", [.drainLost]),
       ("", "kernel a refuse-add 999; inflict power 1s on master", [.notBest]),
       ("", "advance 1s; inflict power 1s on all", [.hungClient]),

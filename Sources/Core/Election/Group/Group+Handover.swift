@@ -3,6 +3,7 @@
 
 import Base
 import Heartbeats
+import Settings
 
 extension Group {
   /// Advances this node's side of a handover: handles the peer's answer or a timeout, or repeats the last message.
