@@ -162,6 +162,16 @@ struct AvailabilityReportTests {
     #expect(try report([again("1")]).outages == [] && report([again("2")]).outages.count == 1)
   }
 
+  @Test func `a takeover that reached nobody ends no outage and begins none`() throws {
+    let end = [
+      record("ride-through", ["node": "alpha", "phase": "cut-off"], ago: .seconds(12)),
+      record("transition", ["from": "master", "to": "backup"], ago: .seconds(11)),
+      record("master", ["node": "alpha", "term": "3"], ago: .seconds(10)),
+    ]
+    #expect(try report([beta + end]).outages == [])
+    #expect(try report([beta + end.dropFirst()]).outages.count == 2)
+  }
+
   @Test func `a failback in a journal of 0.1.0 is the operator's`() throws {
     let fields: [String: String] = ["from": "master", "to": "backup", "origin": "unknown", "planned": "true"]
     #expect(

@@ -42,7 +42,7 @@ extension SmallCluster {
     cluster.forgetEffects()
     cluster[victim][keyPath: hiccup.flag] = true
     cluster.run(for: .seconds(2))
-    if victim == 0 { #expect(cluster.masters.contains(1)) }
+    if victim == 0, hiccup != .deaf { #expect(cluster.masters.contains(1)) }
     cluster[victim][keyPath: hiccup.flag] = false
     cluster.run(for: .seconds(5))
     #expect(cluster.masters == [0])
@@ -54,6 +54,10 @@ extension SmallCluster {
     cluster.forgetEffects()
     cluster[0].isMute = true
     cluster.run(for: .seconds(4))
+    #expect(cluster.hooksRun == [[.backup], [.master]])
+    cluster.tell(0, .maintenance(on: true, until: nil))
+    cluster[0].isMute = false
+    cluster.run(for: .seconds(1))
     #expect(cluster.hooksRun == [[.backup], [.master]])
   }
 
@@ -104,10 +108,10 @@ extension SmallCluster {
     #expect(reasons == [.yieldedToOldMaster(node: Plan.names[1])])
   }
 
-  @Test func `a deaf master is not replaced where hooks run at once`() throws {
-    var cluster = try SmallCluster(hooks: .atOnce)
+  @Test(arguments: [false, true]) func `a deaf master is replaced unless it has hooks`(hasHooks: Bool) throws {
+    var cluster = try hasHooks ? SmallCluster(hooks: .whenFinal) : SmallCluster(Plan()) { _ in }
     cluster[0].isDeaf = true
     cluster.run(for: .seconds(5))
-    #expect(cluster.masters == [0])
+    #expect(cluster.masters == (hasHooks ? [0] : [0, 1]))
   }
 }

@@ -122,6 +122,12 @@ extension Group {
     }
   }
 
+  /// Whether every other node will report a `master` hook of its own, so that a higher term alone needs no rerun.
+  func hearsAllHooks(_ context: Context) -> Bool {
+    settings.runHooks == .whenFinal
+      && peers.members(of: settings, context).allSatisfy { context.peers[$0].isAlive && !peers[$0].hasRestarted }
+  }
+
   /// Runs the `master` hook again when that is due, and no other node is master or about to be.
   mutating func reviewMasterHook(_ pass: inout Pass) {
     guard isHolding, settings.hooks[.master] != nil, waitForFinalMove(&pass) == .over else { return }
@@ -143,8 +149,7 @@ extension Group {
 
   /// Records that the program of `master` or `before-promote` has ended here.
   mutating func hookEnded(_ pass: inout Pass) {
-    hooks.endedAt = pass.now
-    ownership.record.hasRunMasterHook = true
+    hooks.noteEnd(at: pass.now)
     // The peers must hear that the hook has ended, unless its result is still awaited and will be reported anyway.
     if !isMaster, promotion.permits.hook == nil { pass.tellPeers() }
   }

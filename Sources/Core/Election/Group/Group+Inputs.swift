@@ -74,7 +74,9 @@ extension Group {
     // A deaf master draws the neighbours to itself with each announcement.
     let hasAnnounced: Bool = peers[node].isDeaf && record.reception != former?.reception
     if isFirst || yieldsNow || canServeMore || hasAnnounced { state.updateMastership { $0.hasRival = true } }
-    if yieldsNow, case .native = election, record.hooklessTerm == nil { repeatMasterHook() }
+    if yieldsNow, case .native = election, record.hooklessTerm == nil, settings.runHooks == .atOnce {
+      repeatMasterHook()
+    }
     hooks.hooklessTerm = max(hooks.hooklessTerm, record.hooklessTerm ?? 0)
     peers[node].store(record, masterSince: masterSince)
     return .changed

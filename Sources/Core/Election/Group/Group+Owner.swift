@@ -113,9 +113,9 @@ extension Group {
 
   /// Saves the owner's record in the state file if it has changed.
   mutating func keepOwner(_ pass: inout Pass) {
-    ownership.record.hasRunMasterHook =
-      settings.runHooks == .whenFinal && hooks.notified == .master
-      && (ownership.record.hasRunMasterHook || settings.hooks[.master] == nil)
+    let isRerunDue: Bool = isMaster ? state.mastership?.hookRun?.dueAt != nil : hooks.owesRerun
+    let isDone: Bool = settings.runHooks == .whenFinal && hooks.hasRunMaster && !isRerunDue
+    ownership.record.masterHook = isDone ? HookLedger.digest(settings) : nil
     guard ownership.stored != ownership.record else { return }
     ownership.stored = ownership.record
     pass.emit(.keepOwner(group: id, ownership.record))

@@ -21,7 +21,7 @@ extension Group {
     return Reception(
       hadTraffic: hadTraffic,
       isUnreached: !hadTraffic && mastership.isUnwitnessed,
-      isDeaf: context.peers[node].receivesNothing,
+      isDeaf: context.peers.contains(where: \.receivesNothing),
       announcements: state.holding?.rounds ?? 0
     )
   }
@@ -31,7 +31,8 @@ extension Group {
     for node in peers.indices { reviewDeafness(of: node, &pass) }
     guard state.mastership?.isUnwitnessed == true, !peers.knowsOtherMaster(of: settings, pass.context),
       peers.members(of: settings, pass.context).allSatisfy({ node in
-        pass.context.peers[node].isAlive ? peers[node].record != nil : pass.context.peers[node].hadTraffic == true
+        pass.context.peers[node].isAlive
+          ? peers.report(of: node, pass.context) != nil : pass.context.peers[node].hadTraffic == true
       })
     else { return }
     state.updateMastership { $0.isUnwitnessed = false }
@@ -55,14 +56,16 @@ extension Group {
   /// Returns `.over` once a master that reports no frames is believed to be deaf, and not just idle.
   private func waitForFrames(on master: Int, since start: Instant, _ pass: inout Pass) -> Wait {
     let detection: Duration = pass.context.timing.detectionTime()
-    guard !needsMajority, pass.wait(for: .oneWayRival, until: start + detection) == .over else { return .pending }
-    if isMaster || peers.hasMaster(besides: master, pass.context) { return .over }
+    guard !needsMajority else { return .pending }
+    if isMaster || peers.hasMaster(besides: master, pass.context) {
+      return pass.wait(for: .oneWayRival, until: start + detection)
+    }
     // This node may be the one that is mute, so it takes over only where a second master does no harm.
-    guard settings.rideThrough > .zero, settings.hooks.isEmpty || settings.runHooks == .whenFinal else {
+    guard settings.rideThrough > .zero, settings.hooks.isEmpty, settings.delivery.provider == nil else {
       return .pending
     }
     guard settings.supports(.announce) else { return peers[master].record?.unrouted ?? 0 > 0 ? .over : .pending }
-    guard pass.wait(for: .oneWayRival, until: start + max(detection * 4, .seconds(1))) == .pending else { return .over }
+    guard pass.wait(for: .oneWayRival, until: start + max(detection * 2, .seconds(1))) == .pending else { return .over }
     // These frames reach a master that only misses the heartbeats.
     pass.emit(.askForOwners(group: id, settings.virtualAddresses))
     pass.wait(for: .oneWayRival, until: pass.now + detection)

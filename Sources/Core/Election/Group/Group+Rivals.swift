@@ -204,6 +204,6 @@ extension Group {
     pass.tellPeers()
     // Another node was master, perhaps unheard, and neighbours may have cached its MAC address.
     state.updateMastership { $0.hasRival = true }
-    if other != hooks.hooklessTerm { repeatMasterHook() }
+    if other != hooks.hooklessTerm, !hearsAllHooks(pass.context) { repeatMasterHook() }
   }
 }

@@ -57,7 +57,10 @@ package struct Group: Hashable, Codable, Sendable {
     probes.shared = SharedFailures(stored: memory.sharedFailures)
     if let role = memory.role { primary.remember(role) }
     if let handoverOnly = memory.handoverOnly { handovers.policy.remember(handoverOnly, terms) }
-    if settings.runHooks == .whenFinal, ownership.isInterrupted, memory.owner.hasRunMasterHook { hooks.resume() }
+    if settings.runHooks == .whenFinal, ownership.isInterrupted, memory.owner.masterHook == HookLedger.digest(settings)
+    {
+      hooks.resume()
+    }
   }
 
   /// Calls `body` with a `Pass` for this group, and appends the resulting effects to the outbox.

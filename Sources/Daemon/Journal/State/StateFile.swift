@@ -22,8 +22,8 @@ package struct StateFile: Codable, Equatable {
   var incumbencies: [String: OwnerRecord.Service]?
   /// The ID of the peer that owns a group, by group name.
   var owners: [String: UInt32]?
-  /// The groups whose `master` hook need not run again after a kill of the agent.
-  var masterHooks: [String: Bool]?
+  /// The hash of a `master` hook that need not run again after a kill of the agent, by group name.
+  var masterHooks: [String: UInt64]?
   /// The names of the probes whose failure all nodes share, by group name.
   var sharedFailures: [String: [String]]?
   var isInMaintenance = false

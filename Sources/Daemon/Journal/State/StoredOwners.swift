@@ -16,7 +16,7 @@ extension StateFile {
       record.masterTerm = masterTerms?[group] ?? 0
       record.service = incumbencies?[group]
       record.handover = handovers?[group]
-      record.hasRunMasterHook = masterHooks?[group] ?? false
+      record.masterHook = masterHooks?[group]
       if record.service != nil || record.handover != nil { record.owner = .here }
       if let peer = owners?[group] { record.owner = .peer(WireID(rawValue: peer)) }
       return record
@@ -29,7 +29,7 @@ extension StateFile {
       store(newValue.masterTerm == 0 ? nil : newValue.masterTerm, in: &masterTerms)
       store(newValue.service, in: &incumbencies)
       store(newValue.handover, in: &handovers)
-      store(newValue.hasRunMasterHook ? true : nil, in: &masterHooks)
+      store(newValue.masterHook, in: &masterHooks)
       store(newValue.owner?.peer?.rawValue, in: &owners)
     }
   }

@@ -49,7 +49,7 @@ struct TolerantStateFile: Decodable {
     file.masterTerms = take([String: UInt64].self, .masterTerms, from: fields)
     file.incumbencies = take([String: OwnerRecord.Service].self, .incumbencies, from: fields)
     file.owners = take([String: UInt32].self, .owners, from: fields)
-    file.masterHooks = take([String: Bool].self, .masterHooks, from: fields)
+    file.masterHooks = take([String: UInt64].self, .masterHooks, from: fields)
     file.handovers = take([String: OwnerRecord.ManualHandover].self, .handovers, from: fields)
     file.sharedFailures = take([String: [String]].self, .sharedFailures, from: fields)
     damaged.sort()

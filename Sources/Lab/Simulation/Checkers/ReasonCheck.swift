@@ -56,7 +56,9 @@ final class ReasonCheck {
     }
     guard let other = reason.node.flatMap({ Plan.names.firstIndex(of: $0) }) else {
       guard reason == .noMaster else { return "that is no reason to take a group" }
-      return words.knowsMaster.contains(place) ? "it has heard of a master" : nil
+      // A master that receives nothing does not count.
+      let isAnyDeaf: Bool = world.hosts.contains { $0.port.troubles.contains(.deaf) }
+      return words.knowsMaster.contains(place) && !isAnyDeaf ? "it has heard of a master" : nil
     }
     let peerKey = WireLog.PeerKey(host: host, group: group, other: other)
     let back = WireLog.PeerKey(host: other, group: group, other: host)

@@ -66,7 +66,7 @@ package struct LastServed: Sendable {
       if entry.master == node { entry.change(to: nil, at: time + (.zero - silence)) }
     case .ended:
       if let node = formerMasters[group], let known = entry.times[node] { entry.times[node] = max(known, time) }
-    case .began, .shared: break
+    case .began, .shared, .cutOff: break
     }
     return entry
   }

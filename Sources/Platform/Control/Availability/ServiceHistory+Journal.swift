@@ -51,6 +51,9 @@ extension EventRecord {
       // A rival is no successor.
       guard level == .info, let node = fields["node"] else { return [] }
       return shared + [(.held(by: node, term: fields["term"]), time)]
+    case "ride-through":
+      guard fields["phase"] == "cut-off", let node = fields["node"] else { return [] }
+      return [(.cutOff(from: node), time)]
     case "blocked":
       guard let node = fields["node"] else { return [] }
       guard let silence = microseconds("silenceMicroseconds") else { return [(.held(by: node), time)] }

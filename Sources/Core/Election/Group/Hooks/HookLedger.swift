@@ -30,7 +30,9 @@ struct HookLedger: Hashable, Codable, Sendable {
   /// Whether the current state's hook must run again, because a reload has changed the hook or the group's VIPs.
   private(set) var isOutdated: Bool = false
   /// When the `master` or `before-promote` hook last ended.
-  var endedAt: Instant?
+  private(set) var endedAt: Instant?
+  /// The runs of the `master` hook in this mastership that have not ended.
+  private var openRuns: Int = 0
   /// Whether the `backup` hook has been notified, and no hook of the group has ended since.
   var awaitsBackupHook: Bool = false
   /// Since when a state hook has waited for a hiccup to end.
@@ -47,6 +49,21 @@ struct HookLedger: Hashable, Codable, Sendable {
     /// It has run once, and had no effect if the host was isolated throughout.
     case run(since: Instant)
   }
+
+  // MARK: A killed agent
+
+  /// Identifies the work of the `master` hook, since the next agent may start with an edited file.
+  static func digest(_ settings: GroupSettings) -> UInt64 {
+    let command: [String] = settings.hooks[.master].map { [$0.user] + $0.arguments } ?? []
+    return fnv1a((command + settings.virtualAddresses.map(\.description)).joined(separator: "\0").utf8)
+  }
+
+  mutating func noteEnd(at now: Instant) {
+    endedAt = now
+    openRuns = max(openRuns - 1, 0)
+  }
+
+  var hasRunMaster: Bool { notified == .master && !isOutdated && openRuns == 0 }
 
   /// Goes on from the `master` hook of an agent that was killed.
   mutating func resume() { notified = .master }
@@ -83,6 +100,7 @@ struct HookLedger: Hashable, Codable, Sendable {
     waitsSince = nil
     guard state != notified else { return }
     if state == .master { trace = .run(since: pass.now) }
+    openRuns = state == .master && settings.hooks[.master] != nil ? 1 : 0
     let transition = Transition(from: notified, to: state, term: term, reason: reason)
     (notified, isOutdated) = (state, false)
     awaitsBackupHook =
@@ -108,7 +126,10 @@ struct HookLedger: Hashable, Codable, Sendable {
   mutating func renotify(_ transition: Transition, of group: WireID, _ pass: inout Pass) {
     isOutdated = false
     guard notified == transition.to else { return }
-    if notified == .master { trace = .possible }
+    if notified == .master {
+      trace = .possible
+      openRuns += 1
+    }
     pass.emit(.notifyHook(group: group, transition))
   }
 

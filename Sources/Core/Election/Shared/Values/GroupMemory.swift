@@ -33,8 +33,8 @@ package struct OwnerRecord: Hashable, Codable, Sendable {
   package var service: Service?
   /// The manual handover that has made this node the owner, and suspends failback.
   package var handover: ManualHandover?
-  /// Whether the last state hook was `master` and has ended. Only kept with `run-hooks: when-final`.
-  package var hasRunMasterHook: Bool = false
+  /// With `run-hooks: when-final`, a hash of the `master` hook and the VIPs, while its last run has ended and stands.
+  package var masterHook: UInt64?
 
   package init() {}
 }

@@ -15,6 +15,8 @@ package enum Sighting: Hashable, Sendable {
   case taken
   /// This node has let go of the group.
   case released(OutageCause)
+  /// This node had taken the group while it was cut off, and the named one has served all along.
+  case cutOff(from: String)
   /// Another node answers for the group.
   case held(by: String, term: String? = nil)
   /// Another node has answered for an anycast group, whatever has just become of this or a third one.
@@ -57,6 +59,10 @@ package struct ServiceHistory: Sendable {
   private var lastMaster: (node: String, term: String, lostAt: Instant?)?
   /// When the loss of a master was last noted, and since when that one had not been heard.
   private var lastLoss: (notedAt: Instant, since: Instant)?
+  /// When the outage began that this node's takeover seemed to end.
+  private var vacantSince: Instant?
+  /// Whether that takeover is void, so that the release that follows is no outage.
+  private var wasCutOff: Bool = false
 
   package init() {}
 
@@ -72,9 +78,16 @@ package struct ServiceHistory: Sendable {
     case .taken:
       // It had listened for a master, and there was none.
       settle(served: false)
+      vacantSince = if case .unserved? = spans.last?.standing { spans.last?.since } else { nil }
+      wasCutOff = false
       set(.served, since: time)
       (holder, lastMaster) = (.here, nil)
+    case .cutOff(let node):
+      if let start = vacantSince.take() { set(.served, since: start) }
+      holder = .node(node)
+      wasCutOff = true
     case .released(let cause):
+      guard !wasCutOff else { return }
       set(.unserved(cause), since: time)
       holder = .nobody
     case .held(let node, let term):
