@@ -18,7 +18,7 @@ struct ListExchange {
   /// This node's connections: those of the VIPs that it has, and the last ones of those that no host has taken.
   private(set) var own: ConnectionList = [:]
   private(set) var broken = BrokenFlows()
-  /// What the peers get, which is both of these; nil after a change. A master of any release tickles all of it.
+  /// Both of these, as the peers get them; nil after a change. A master of any release tickles all of it.
   private var outgoing: ConnectionList?
   /// Whether connections were ever left out of `own`.
   private(set) var hasOverflowed: Bool = false
@@ -32,7 +32,7 @@ struct ListExchange {
   /// The lists of all peers.
   var replicas: [ConnectionList] { links.values.map(\.replica.list) }
 
-  /// What a master is to tickle: the peers' lists and the broken connections, except what may be draining.
+  /// Returns the peers' lists and the broken connections for a master to tickle, except those that may be draining.
   func candidates(sparing spared: [IPAddress: Set<WireID>] = [:]) -> [ConnectionList] {
     guard !spared.isEmpty else { return replicas + [broken.all] }
     return links.map { id, link in link.replica.list.filter { spared[$0.key]?.contains(id) != true } }

@@ -190,6 +190,10 @@ extension Group {
   mutating func become(_ new: State, because reason: Reason, _ pass: inout Pass) {
     let former = publicState
     damping.note(reason, wasMaster: isMaster, isMaster: new.mastership != nil, isFault: isLoss(reason, pass.context))
+    // A master that gives up while it still hears nobody will never meet the master that could void its takeover.
+    if state.mastership?.isUnwitnessed == true, !pass.context.peers.contains(where: \.isAlive) {
+      hooks.annul(settings, pass.context)
+    }
     state = new
     self.reason = reason
     since = pass.now

@@ -45,7 +45,7 @@ extension Group {
     terms.take(term)
     takeOwnership(because: reason, after: oldMaster, &pass)
     handovers.notePromotion()
-    hooks.notePromotion()
+    hooks.notePromotion(resumes: resumes)
     let operation: UInt64 = acquire(&pass)
     if case .handedOverBy(_, .hiccup, _) = reason {
       pass.journal(.rideThrough(group: settings.name, node: pass.context.names[pass.here], .returned(after: nil)))

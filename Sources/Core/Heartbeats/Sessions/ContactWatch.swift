@@ -5,7 +5,7 @@ import Base
 
 /// Follows the timestamps and echoes of one incarnation of a peer.
 package struct ContactWatch: Hashable, Codable, Sendable {
-  /// What a heartbeat shows about the time before it.
+  /// A heartbeat's evidence about the time before it.
   package struct Evidence: Hashable, Sendable {
     /// How long the peer may have been sending heartbeats that did not arrive.
     package var sentInVain: Duration = .zero

@@ -2,7 +2,7 @@
 
 import Testbed
 
-/// What the script does. Its argument is the new state, which it logs when it is done.
+/// The script's job. Its argument is the new state, which it logs when it is done.
 package enum StateHook: Hashable, Sendable {
   case logs
   /// Restarts nginx and the server of the checked connections, on `master` and on `backup`.

@@ -12,7 +12,7 @@ package struct HiccupMeasurement: Sendable {
     case outages
     /// How many open connections survive a `Disturbance`, and how many hooks run.
     case connections
-    /// What a power failure costs.
+    /// The cost of a power failure.
     case power
 
     package var rows: [Row] {

@@ -54,7 +54,7 @@ struct ImportSpeed {
     ]
   }
 
-  /// What `run-hooks: when-final` means. Only the user knows whether the scripts can wait.
+  /// Explains `run-hooks: when-final`. Only the user knows whether the scripts can wait.
   private var hookLines: [String] {
     let names: [String] = settings.groups.filter { !$0.hooks.isEmpty }.map(\.name)
     guard omitsTimeout, !names.isEmpty else { return [] }

@@ -70,7 +70,7 @@ struct HookLedger: Hashable, Codable, Sendable {
 
   // MARK: Effects on other hosts
 
-  mutating func notePromotion() { trace = notified == .master ? .possible : .none }
+  mutating func notePromotion(resumes: Bool) { trace = resumes && notified == .master ? .possible : .none }
 
   /// Whether another master need not undo the work of this node's hooks.
   func hasChangedNothing(mayBeCutOff: Bool, _ settings: GroupSettings, _ context: Context) -> Bool {
@@ -80,7 +80,7 @@ struct HookLedger: Hashable, Codable, Sendable {
     return context.peers.contains { $0.isolation.map { $0.contains(start) && $0.contains(end) } ?? false }
   }
 
-  /// Forgets a `master` hook that ran in isolation, now that this node is known to have reached nobody.
+  /// Forgets a `master` hook that ran in isolation.
   mutating func annul(_ settings: GroupSettings, _ context: Context) {
     guard hasChangedNothing(mayBeCutOff: true, settings, context) else { return }
     trace = .none
