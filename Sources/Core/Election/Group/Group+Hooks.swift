@@ -18,7 +18,7 @@ extension Group {
   /// Runs a state hook that has waited for a move to be final, or for the end of a drain since it may stop the service.
   mutating func notifyPostponedHook(_ pass: inout Pass) {
     guard isHolding || !isMaster && !delivery.keepsAddresses else { return }
-    if hooks.notified != publicState { notifyHook(of: publicState, &pass) }
+    if hooks.notified != publicState, state.mastership?.hookRun == nil { notifyHook(of: publicState, &pass) }
     if settings.runHooks == .whenFinal { notifyOutdatedHook(&pass) }
   }
 
