@@ -25,8 +25,8 @@ struct NodeDriverTests {
     try #require(stage.pass { !stage.host.effects.isEmpty })
     let effects = stage.host.take()
     #expect(
-      effects.map(\.name) == ["allowAddresses", "send", "send", "renewLease", "beat"]
-        || effects.map(\.name) == ["allowAddresses", "limit", "send", "send", "renewLease", "beat"],
+      effects.map(\.name) == ["allowAddresses", "send", "send", "renewLease", "countFrames", "beat"]
+        || effects.map(\.name) == ["allowAddresses", "limit", "send", "send", "renewLease", "countFrames", "beat"],
       "\(effects)"
     )
     guard case .allowAddresses(let deadline?)? = effects.first, case .beat(let due, true)? = effects.last else {
