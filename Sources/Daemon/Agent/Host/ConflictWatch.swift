@@ -16,6 +16,7 @@ final class ConflictWatch: Sendable {
     var peers: Set<IPAddress> = []
     /// The virtual MAC addresses, which any node of the cluster may use.
     var virtual: Set<HardwareAddress> = []
+    var expected: Set<PingFrame.Station> = []
   }
 
   private let listener: ConflictListener
@@ -41,6 +42,13 @@ final class ConflictWatch: Sendable {
     try listener.listen(for: addresses)
   }
 
+  /// Ignores one claim of each of these hosts until the next call. A link check may ask the master for a VIP each second.
+  func expectReplies(from hosts: [PingFrame.Station]) { state.withLock { $0.expected = Set(hosts) } }
+
+  private func takeExpected(_ claim: ConflictListener.Binding) -> Bool {
+    state.withLock { $0.expected.remove(PingFrame.Station(claim.address, at: claim.hardwareAddress)) != nil }
+  }
+
   /// Begins to listen. To be called once.
   ///
   /// - Parameter report: Receives the detected conflicts, on the watch's thread.
@@ -51,7 +59,7 @@ final class ConflictWatch: Sendable {
       var pause = Self.shortestPause
       while true {
         let begun = BootClock.now
-        let claims = Set(listener.wait())
+        let claims = Set(listener.wait().filter { !self.takeExpected($0) })
         // Back off while claims keep arriving.
         pause = BootClock.now - begun < pause ? min(pause * 2, Self.longestPause) : Self.shortestPause
         let state = state.withLock { $0 }

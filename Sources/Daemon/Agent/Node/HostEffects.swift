@@ -95,6 +95,7 @@ final class HostEffects {
     case .forward(let group, let operation, let forwarding):
       drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
     case .countFrames(let interfaces, let anywhere): countFrames(on: interfaces, andAnywhere: anywhere, for: driver)
+    case .askLinks(let questions): network.linkChecks.ask(questions, neighbours.conflicts, for: driver)
     case .stopForwarding(let group): drains.forwarder.stop(group)
     case .holdClients(let addresses, let time): holds.hold(addresses, for: time)
     case .refuseClients(let addresses, let time): refusals.hold(addresses, for: time)

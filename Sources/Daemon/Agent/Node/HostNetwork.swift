@@ -13,6 +13,7 @@ import System
 /// Adds and removes the node's VIPs, and reports external network changes to it. Used on the heartbeat loop only.
 final class HostNetwork {
   private(set) var view = HostView()
+  let linkChecks: LinkService
   /// Tracks whether the node's own heartbeat addresses are usable on this host.
   private(set) var own = OwnAddresses()
   /// The results of address changes that have not yet been passed to the node.
@@ -34,6 +35,7 @@ final class HostNetwork {
 
   init(_ kernel: Kernel, _ lease: HostLease, _ journal: JournalService) {
     (self.kernel, self.lease, self.journal) = (kernel, lease, journal)
+    linkChecks = LinkService(journal)
   }
 
   /// The configured addresses that Baton has put here, by the kernel's own report.
@@ -45,6 +47,7 @@ final class HostNetwork {
   /// Sets the addresses and interfaces to track. The caller must reread the kernel's tables afterwards.
   func configure(_ settings: ClusterSettings) {
     view.configure(settings)
+    linkChecks.configure(settings)
     hasRoutes = settings.ownGroups.contains { !$0.routes.isEmpty }
     kernel.configure(settings.routingPlan)
   }
@@ -152,6 +155,7 @@ final class HostNetwork {
         readTables(for: driver)
       }
     }
+    linkChecks.review(view, after: events, for: driver)
     if mayNeedRoutes { kernel.reviewRoutes() }
     report(view.bars, to: driver)
   }
@@ -234,6 +238,7 @@ final class HostNetwork {
   func take(links: [Link], addresses: [InstalledAddress], for driver: NodeDriver) {
     view.take(links: links, addresses: addresses)
     takeReach(addresses, for: driver)
+    linkChecks.review(view, for: driver)
     for interface in view.interfaces { driver.handle(.link(interface: interface, isUp: view.isUp(interface))) }
     report(view.bars, to: driver)
     for address in own.take(addresses, for: driver.settings.node.boundAddresses) {

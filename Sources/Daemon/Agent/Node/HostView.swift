@@ -16,7 +16,7 @@ struct HostView: Sendable {
   /// The configured VIPs that are on this host although Baton did not add them.
   private var own: [VirtualAddress: Set<AddressKey>] = [:]
   /// The interfaces by index.
-  private var links: [Int32: Link] = [:]
+  private(set) var links: [Int32: Link] = [:]
   /// The configured VIPs, by IP address.
   private var configured: [IPAddress: [VirtualAddress]] = [:]
   private(set) var interfaces: Set<String> = []
@@ -98,6 +98,8 @@ struct HostView: Sendable {
   func exists(_ interface: String) -> Bool { links.values.contains { $0.names.contains(interface) } }
 
   var missingInterfaces: Set<String> { interfaces.subtracting(links.values.lazy.flatMap(\.names)) }
+
+  var foreignAddresses: [InstalledAddress] { Array(foreign.values) }
 
   func names(of index: Int32) -> [String] { links[index]?.names ?? [] }
 

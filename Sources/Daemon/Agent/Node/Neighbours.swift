@@ -16,7 +16,7 @@ final class Neighbours: HostService {
   /// Whether the timer for the announcement queue's next time slot is running.
   private var isPaced = false
   private var links: [Int32: Link] = [:]
-  private var conflicts: ConflictWatch?
+  private(set) var conflicts: ConflictWatch?
   /// When another host was last heard to have an address of this node.
   private var duplicateHeardAt: Instant?
 

@@ -37,7 +37,7 @@ package struct Link: Hashable, Sendable {
   package var isPort = false
   /// As in `ip link add type`; nil for hardware.
   var kind: String?
-  var isEthernet = false
+  package var isEthernet = false
 
   package init(
     index: Int32,

@@ -129,6 +129,28 @@ struct ConflictFilter {
     return filter
   }
 
+  /// Whole frames on some interfaces: replies that are sent to this host, and requests for these targets.
+  static func resolution(of targets: [IPAddress], _ family: IPAddress.Family, on interfaces: [Int32]) -> ConflictFilter
+  {
+    var filter = ConflictFilter()
+    let isARP: Bool = family == .v4
+    let typeOffset: UInt32 = isARP ? 21 : 54
+    if !isARP { filter.require(byteAt: 20, 58) }
+    filter.pass(wordAt: UInt32(bitPattern: SKF_AD_OFF + SKF_AD_IFINDEX), interfaces.map { UInt32(bitPattern: $0) })
+    // Without the final return, a frame of these interfaces goes on to the next test.
+    filter.program.removeLast()
+    filter.program.append(sock_filter(code: word, jt: 0, jf: 0, k: UInt32(bitPattern: SKF_AD_OFF + SKF_AD_PKTTYPE)))
+    filter.program.append(sock_filter(code: isEqual, jt: 0, jf: 1, k: UInt32(PACKET_OTHERHOST)))
+    filter.program.append(sock_filter(code: end, jt: 0, jf: 0, k: 0))
+    filter.program.append(sock_filter(code: isEqual, jt: 0, jf: 3, k: UInt32(PACKET_HOST)))
+    filter.program.append(sock_filter(code: byte, jt: 0, jf: 0, k: typeOffset))
+    filter.program.append(sock_filter(code: isEqual, jt: 0, jf: 1, k: isARP ? 2 : 136))
+    filter.program.append(sock_filter(code: end, jt: 0, jf: 0, k: .max))
+    filter.require(byteAt: typeOffset, isARP ? 1 : 135)
+    filter.pass(wordAt: isARP ? 38 : 74, targets.map { UInt32(truncatingIfNeeded: $0.number) })
+    return filter
+  }
+
   private mutating func require(byteAt offset: UInt32, _ value: UInt32) {
     program.append(sock_filter(code: Self.byte, jt: 0, jf: 0, k: offset))
     program.append(sock_filter(code: Self.isEqual, jt: 1, jf: 0, k: value))

@@ -8,6 +8,42 @@ import System
 
 /// The kernel's ARP and neighbour tables.
 package enum NeighbourTable {
+  package struct Entry: Hashable, Sendable {
+    package let address: IPAddress
+    package let interface: Int32
+    /// Hundredths of a second since the host was confirmed; the maximum if it may never have existed.
+    let age: UInt32
+  }
+
+  /// By default the kernel creates an entry as if it had been confirmed a minute ago.
+  private static let initialAge: UInt32 = 6000
+
+  /// All unicast neighbours, the most recently confirmed first. Failed ones are included, since a dead link fails them.
+  package static func entries() -> [Entry] {
+    do throws(Errno) {
+      var socket = try NetlinkSocket()
+      let all: [Entry] = try socket.dump(Int(RTM_GETNEIGH)) { entry(in: $0) }
+      return all.sorted { $0.age < $1.age }
+    } catch {
+      return []
+    }
+  }
+
+  private static func entry(in message: NetlinkMessage) -> Entry? {
+    var address: IPAddress?
+    var age: UInt32 = .max
+    // NDA_DST and NDA_CACHEINFO.
+    for (type, value) in message.attributes(after: 12) {
+      if type == 1 { address = IPAddress(bytes: value) }
+      if type == 3 { age = value.read(UInt32.self, at: 0) ?? .max }
+    }
+    guard let address, !address.isUnspecified, let interface = message.payload.read(Int32.self, at: 4),
+      let state = message.payload.read(UInt16.self, at: 8), state & UInt16(NUD_NOARP) == 0
+    else { return nil }
+    let isUnresolved: Bool = state & UInt16(NUD_INCOMPLETE | NUD_FAILED) != 0
+    return Entry(address: address, interface: interface, age: isUnresolved && age >= initialAge ? .max : age)
+  }
+
   /// The MAC addresses at which some hosts are known, in the calling thread's network namespace; none that cannot be read.
   package static func hardwareAddresses(of hosts: Set<IPAddress>) -> Set<HardwareAddress> {
     read(Int(RTM_GETNEIGH)) { message in

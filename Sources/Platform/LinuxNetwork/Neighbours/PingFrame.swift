@@ -29,15 +29,18 @@ package enum PingFrame {
   /// No more of a frame is read.
   static let longest: Int = 128
 
-  /// Asks who has an address. Both addresses are of one family.
-  package static func resolution(of target: IPAddress, from source: Station) -> [UInt8] {
+  /// Asks who has an address, by unicast if its MAC address is `known`. Both addresses are of one family.
+  package static func resolution(of target: IPAddress, at known: HardwareAddress? = nil, from source: Station)
+    -> [UInt8]
+  {
     guard target.family == .v6 else {
       let question: [UInt8] = ARPFrame.question(for: target, from: source.address, at: source.hardwareAddress)
-      return join([HardwareAddress.broadcast.bytes, source.hardwareAddress.bytes, [0x08, 0x06], question])
+      return join([(known ?? HardwareAddress.broadcast).bytes, source.hardwareAddress.bytes, [0x08, 0x06], question])
     }
     // The solicited-node multicast address, RFC 4291, section 2.7.1.
     let group = IPAddress(v6: UInt128(0xff02) << 112 | 0x1_ff00_0000 | target.number & 0xff_ffff)
     let message: [UInt8] = join([[135, 0, 0, 0, 0, 0, 0, 0], target.bytes, [1, 1], source.hardwareAddress.bytes])
+    if let known { return icmp(message, from: source, to: target, at: known.bytes, hops: 255) }
     return icmp(message, from: source, to: group, at: join([[0x33, 0x33], Array(group.bytes.suffix(4))]), hops: 255)
   }
 

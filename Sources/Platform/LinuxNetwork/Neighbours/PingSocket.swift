@@ -30,8 +30,16 @@ package struct PingSocket: Sendable {
 
   /// What has arrived, each with the index of its interface; a bounded number at once.
   package func read() -> [(reply: PingFrame.Reply, interface: Int32)] {
-    var buffer = [UInt8](repeating: 0, count: PingFrame.longest)
     var replies: [(reply: PingFrame.Reply, interface: Int32)] = []
+    Self.receive(from: descriptor) { frame, interface in
+      if let reply = PingFrame.reply(in: frame) { replies.append((reply, interface)) }
+    }
+    return replies
+  }
+
+  /// Reads a bounded number of frames from a non-blocking packet socket.
+  static func receive(from descriptor: Int32, _ take: (ArraySlice<UInt8>, _ interface: Int32) -> Void) {
+    var buffer = [UInt8](repeating: 0, count: PingFrame.longest)
     for _ in 0..<256 {
       var name = sockaddr_ll()
       var length = socklen_t(MemoryLayout<sockaddr_ll>.size)
@@ -46,9 +54,8 @@ package struct PingSocket: Sendable {
         )
       }
       guard count >= 0 else { break }
-      if let reply = PingFrame.reply(in: buffer[..<count]) { replies.append((reply, name.sll_ifindex)) }
+      take(buffer[..<count], name.sll_ifindex)
     }
-    return replies
   }
 
   /// ETH_P_ALL

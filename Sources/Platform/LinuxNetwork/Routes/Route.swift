@@ -16,6 +16,8 @@ package struct Route: Hashable, Sendable {
   package let isOnLink: Bool
   /// The address that a packet would come from; nil where the kernel does not say.
   package let source: IPAddress?
+  /// The next router, if it is of the same family.
+  package let gateway: IPAddress?
 
   /// Asks for the way to an address.
   ///
@@ -63,5 +65,6 @@ package struct Route: Hashable, Sendable {
     isLocal = Int(kind) == Int(RTN_LOCAL)
     self.isOnLink = isOnLink
     self.source = source
+    gateway = message.attributes(after: MemoryLayout<rtmsg>.size).value(RTA_GATEWAY).flatMap { IPAddress(bytes: $0) }
   }
 }

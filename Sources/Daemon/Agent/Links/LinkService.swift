@@ -1,0 +1,101 @@
+// Tells the node which links its heartbeats can bypass, and asks its questions there. The thread is its own, so that
+// neither a wait nor a large neighbour table delays a takeover. On a single network there is no thread and no socket.
+
+import Base
+import Election
+import Journal
+import LinuxNetwork
+import NIOCore
+import NIOPosix
+import Settings
+import Synchronization
+import System
+
+/// The host's side of link checks. Used on the heartbeat loop only.
+final class LinkService {
+  /// Locked on the thread only.
+  private final class Worker: Sendable {
+    let asker: Mutex<LinkAsker>
+
+    init(_ socket: ResolutionSocket) { asker = Mutex(LinkAsker(socket)) }
+  }
+
+  private let journal: JournalService
+  private let thread = NIOThreadPool(numberOfThreads: 1)
+  private var worker: Worker?
+  private var plan = LinkPlan()
+  private var layout = LinkLayout()
+  private var reported: Set<String> = []
+  /// Whether the sockets have failed. A reload tries again.
+  private var hasFailed: Bool = false
+
+  init(_ journal: JournalService) { self.journal = journal }
+
+  func configure(_ settings: ClusterSettings) {
+    plan = LinkPlan(settings)
+    hasFailed = false
+  }
+
+  /// Skips events about VIPs, which each refresh causes.
+  func review(_ view: HostView, after events: [NetworkEvent], for driver: NodeDriver) {
+    let isRelevant: Bool = events.contains { event in
+      switch event {
+      case .addressAdded(let address), .addressRemoved(let address): !address.isOurs
+      case .link, .linkRemoved: true
+      case .routingRemoved, .overflow: false
+      }
+    }
+    if isRelevant { review(view, for: driver) }
+  }
+
+  func review(_ view: HostView, for driver: NodeDriver) {
+    let former: LinkLayout = layout
+    layout.update(plan, links: view.links, addresses: view.foreignAddresses)
+    guard !hasFailed, !layout.bypassed.isEmpty else { return stop(for: driver) }
+    guard worker == nil || layout != former else { return }
+    do throws(SystemError) {
+      if worker == nil { worker = Worker(try ResolutionSocket()) }
+    } catch {
+      return fail(error, for: driver)
+    }
+    let bound = NIOLoopBound((service: self, driver: driver), eventLoop: driver.eventLoop)
+    thread.start()
+    thread.submit { [worker, layout] _ in
+      worker?.asker.withLock { asker in
+        do throws(SystemError) {
+          try asker.configure(layout)
+        } catch {
+          bound.execute { $0.service.fail(error, for: $0.driver) }
+        }
+      }
+    }
+    report(Set(layout.bypassed.keys), to: driver)
+  }
+
+  func ask(_ questions: [LinkQuestion], _ conflicts: ConflictWatch?, for driver: NodeDriver) {
+    let bound: NIOLoopBound<NodeDriver> = driver.bound
+    guard let worker else { return bound.execute { $0.handle(.linksAnswered([])) } }
+    thread.submit { _ in
+      let answers: [LinkAnswer] = worker.asker.withLock { $0.ask(questions, conflicts) }
+      bound.execute { $0.handle(.linksAnswered(answers)) }
+    }
+  }
+
+  private func fail(_ error: SystemError, for driver: NodeDriver) {
+    if !hasFailed { journal.warn("\(error): silent links will not be detected; reload to try again") }
+    hasFailed = true
+    stop(for: driver)
+  }
+
+  private func stop(for driver: NodeDriver) {
+    if let worker { thread.submit { _ in worker.asker.withLock { $0.socket.close() } } }
+    worker = nil
+    report([], to: driver)
+  }
+
+  private func report(_ names: Set<String>, to driver: NodeDriver) {
+    guard names != reported else { return }
+    reported = names
+    driver.handle(.bypassedLinks(names))
+  }
+}
