@@ -27,6 +27,8 @@ package struct NodeStatus: Sendable {
   package let sessions: [PeerSession]
   /// The groups, in the order of the configuration.
   package let groups: [GroupStatus]
+  /// The links that this node checks, because heartbeats can bypass them.
+  package let links: [LinkStatus]
   package let disagreements: [Disagreement]
   /// The peer that may be using another etcd cluster, so that the arbiter cannot replace a node's vote; nil if there is
   /// none.
@@ -55,6 +57,7 @@ extension Node {
       rejected: rejected,
       sessions: sessions,
       groups: groups.map { $0.status(context) },
+      links: linkStatuses(at: now),
       disagreements: reconciliation.disagreements,
       arbiterDispute: arbiterDispute
     )

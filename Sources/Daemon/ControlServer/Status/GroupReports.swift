@@ -50,6 +50,9 @@ extension Snapshot {
       connections: settings.node.isWitness ? nil : connections.report(on: group.settings)
     )
     report.warnings += distantVoters(of: group)
+    let checked: [LinkReport] = links(of: group)
+    report.links = checked
+    report.warnings += checked.filter { $0.state == .silent }.map { $0.silence(on: settings.node.name) }
     report.healthPort = healthPorts[WireID(name: name)]
     if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }
     report.mode = group.settings.delivery.isAnycast ? .anycast : .failover
@@ -66,6 +69,15 @@ extension Snapshot {
     report.primaryConflict = group.primaries?.isCritical
     report.warnings += accounts.compactMap { $0.promotionWarning(in: group) }
     return ExcuseAccount(group: group, snapshot: self).completing(report)
+  }
+
+  private func links(of group: GroupStatus) -> [LinkReport] {
+    guard !node.links.isEmpty else { return [] }
+    let interfaces: [String] = group.settings.checkedAddresses.map(\.interface).uniqued()
+    return node.links.filter { interfaces.contains($0.interface) }.map { (link: LinkStatus) -> LinkReport in
+      let state = LinkReport.State(rawValue: link.state.rawValue) ?? .other
+      return LinkReport(interface: link.interface, state: state, silentPeers: link.silentPeers)
+    }
   }
 
   private func rideThrough(of group: GroupStatus) -> RideThroughReport? {
@@ -217,10 +229,14 @@ extension Snapshot {
 
   /// Why some of the addresses cannot be served here. A thousand of them may have the same trouble.
   private func gaps(of group: GroupStatus) -> [String] {
-    let shown = group.gaps.prefix(4).map {
+    // A silent link has one warning for all of its VIPs.
+    let causes: [Ineligibility] = group.gaps.filter {
+      if case .addressFault(_, .silentLink) = $0 { false } else { true }
+    }
+    let shown = causes.prefix(4).map {
       "not all addresses can be served here: \($0.marking(missing: missingInterfaces))"
     }
-    let more = group.gaps.count - shown.count
+    let more = causes.count - shown.count
     return more > 0 ? shown + ["\(more) more addresses cannot be served here"] : shown
   }
 

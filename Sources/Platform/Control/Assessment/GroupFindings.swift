@@ -9,6 +9,7 @@ extension GroupReport {
     if master == nil { list.add(.bad, servedText) }
     if servers.count > 1, !isAnycast { list.add(.bad, "split brain: \(servers.joined(separator: " and ")) are master") }
     list += addressFindings(on: node) + primaryFindings + providerFindings(on: node)
+    for link in links ?? [] { list += link.findings(on: node, servers: servers) }
     if let move = pendingMove, move.isUrgent {
       list.add(move.cause == .noMaster ? .bad : .warning, move.note(group: name))
     }
@@ -22,7 +23,9 @@ extension GroupReport {
       }
       list.add(.warning, "no reachable node is eligible" + (result ?? ""))
     }
-    for warning in warnings + (votes?.gaps ?? []) { list.add(.warning, warning) }
+    // A silent link is also among the warnings, which the metrics count.
+    let said: [String] = list.map(\.text)
+    for warning in warnings + (votes?.gaps ?? []) where !said.contains(warning) { list.add(.warning, warning) }
     if state == .fault, otherRole(of: node) == nil {
       let failing: [ProbeReport] = probes.filter { $0.verdict == .failing && $0.consequence == "ineligible" }
       let probe: ProbeReport? = failing.first { $0.excuse?.cause != .shared } ?? failing.first
@@ -63,8 +66,9 @@ extension GroupReport {
       let effect: String = "no planned move goes there, and a failover loses VIPs"
       list.add(.warning, "the configuration of \(node) lacks \(missing): \(effect)")
     }
-    // The master names these VIPs in its own warnings.
-    if node == master, !isHere, let lacking = member.lacking, lacking > 0 {
+    // The master names these VIPs in its own warnings, and a silent link has its own finding.
+    let lacking: Int = (member.lacking ?? 0) - silencedAddresses(of: node)
+    if node == master, !isHere, lacking > 0 {
       let count: String = counted(lacking, "VIP")
       list.add(.warning, "nobody serves \(count) that master \(master) cannot use: see `baton status` there")
     }

@@ -95,6 +95,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var manualHandover: ManualHandover? = nil
   /// The failures that follow the VIP; nil from a daemon before 0.5.0.
   @Nullable package var failurePatterns: [FailurePatternReport]? = nil
+  /// The VIP interfaces that the reporting node checks; nil from a daemon before 0.5.0.
+  @Nullable package var links: [LinkReport]? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.
