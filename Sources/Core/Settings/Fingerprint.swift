@@ -31,6 +31,7 @@ extension ClusterSettings {
   /// order of probes counts.
   private func fields(of group: GroupSettings) -> Fields {
     let delivery: Delivery = group.delivery
+    let labels: [Fields] = group.labels.map { Fields($0.key, $0.value) }
     return Fields(
       group.name,
       group.virtualAddresses,
@@ -60,6 +61,8 @@ extension ClusterSettings {
         Unordered(Array(group.withoutPrefixRoute)),
         isUsed: !group.withoutPrefixRoute.isEmpty
       ),
+      OptionalField("label", Unordered(labels), isUsed: !labels.isEmpty),
+      OptionalField("preferred", Unordered(Array(group.preferred)), isUsed: !group.preferred.isEmpty),
       OptionalField("virtual-mac", delivery.virtualMAC?.description ?? "", isUsed: delivery.virtualMAC != nil),
       OptionalField("mode", "anycast", isUsed: delivery.isAnycast),
       OptionalField("bgp", delivery.bgp?.communities.map(\.description) ?? [], isUsed: delivery.bgp != nil),

@@ -36,6 +36,10 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var services: [ServiceSpecification] = []
   /// Those of the addresses whose network is never reached through their interface on their account.
   package var withoutPrefixRoute: Set<VirtualAddress> = []
+  /// The labels of the IPv4 VIPs that have one.
+  package var labels: [VirtualAddress: String] = [:]
+  /// The IPv6 VIPs that are not deprecated, so that the host may pick them as source addresses.
+  package var preferred: Set<VirtualAddress> = []
   /// Each node's priority, 1 to 254, in the order of `ClusterSettings.nodes`; nil for a node that takes no part.
   package var priorities: [Int?]
   /// Whether a higher-ranked node takes the group back when it returns.

@@ -17,6 +17,8 @@ extension GroupSettings {
     group.virtualAddresses = virtualAddresses.map { $0.renamingInterface(name) }
     group.untracked = Set(untracked.map { $0.renamingInterface(name) })
     group.withoutPrefixRoute = Set(withoutPrefixRoute.map { $0.renamingInterface(name) })
+    group.labels = Dictionary(labels.map { ($0.key.renamingInterface(name), $0.value) }) { first, _ in first }
+    group.preferred = Set(preferred.map { $0.renamingInterface(name) })
     group.routes = routes.map { $0.renamingInterface(name) }
     group.rules = rules.map { $0.renamingInterface(name) }
     group.delivery = delivery.renamingInterfaces(name)

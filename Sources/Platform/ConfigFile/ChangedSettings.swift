@@ -43,6 +43,8 @@ extension GroupSettings {
     keys.compare("virtual-addresses", \.virtualAddresses)
     keys.compare("virtual-addresses", \.untracked)
     keys.compare("virtual-addresses", \.withoutPrefixRoute)
+    keys.compare("virtual-addresses", \.labels)
+    keys.compare("virtual-addresses", \.preferred)
     keys.compare("priority", \.priorities)
     keys.compare("preempt", \.preempt)
     keys.compare("preempt-delay", \.preemptDelay)

@@ -90,6 +90,9 @@ struct DraftGroup {
   var unadvertised: [Located<VirtualAddress>] = []
   /// What each address says of the route to its network, where it says something.
   var prefixRoutes: [VirtualAddress: Bool] = [:]
+  var labels: [VirtualAddress: String] = [:]
+  /// The IPv6 VIPs that are not deprecated.
+  var preferred: Set<VirtualAddress> = []
   var routes: [Located<VirtualRoute>] = []
   var rules: [Located<VirtualRule>] = []
   var services: [DraftService] = []

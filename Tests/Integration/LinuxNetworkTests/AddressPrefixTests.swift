@@ -101,17 +101,75 @@ extension KernelTests {
       #expect(try shown() == [])
     }
 
-    @Test func noPrefixIsKeptBesideANodeAddressThatIsAwayForAMoment() throws {
+    @Test func besideANodeAddressOfAnotherSubnetAVIPIsTheSourceOnlyTowardsItsOwn() throws {
       try namespace.ip(["addr add 192.0.2.1/24 dev d0"])
-      #expect(table.add([first, v6]) == [])
-      try namespace.ip(["addr del 192.0.2.1/24 dev d0"])
-      table.reviewRoutes()
-      #expect(try shown() == ["10.0.0.5/32", "2001:db8::5/128"])
+      #expect(table.add([second, first, v6]) == [])
+      try namespace.ip(["route add default via 10.0.0.254", "route add 203.0.113.0/24 dev d0"])
+      let sources = [
+        "10.0.0.9": "10.0.0.6", "198.51.100.1": "10.0.0.6", "192.0.2.2": "192.0.2.1", "203.0.113.1": "192.0.2.1",
+      ]
+      for _ in 1...2 {
+        #expect(try shown() == ["192.0.2.1/24", "10.0.0.6/24", "10.0.0.5/32", "2001:db8::5/64"])
+        for (destination, source) in sources {
+          #expect(try namespace.command("ip route get \(destination)").contains("src \(source) "))
+        }
+        try namespace.ip(["addr del 192.0.2.1/24 dev d0", "addr add 192.0.2.1/24 dev d0"])
+        table.reviewRoutes()
+      }
+      #expect(table.remove([first, second, v6]) == [])
+      #expect(try shown() == ["192.0.2.1/24"])
+    }
 
-      // This one has never been seen, but belongs into the subnet.
+    @Test func noPrefixIsKeptInTheSubnetOfANodeAddressThatIsAway() throws {
       configure(node: IPAddress(v4: 0x0a00_0001))
+      #expect(table.add([first]) == [])
       table.reviewRoutes()
-      #expect(try shown().first == "10.0.0.5/32")
+      #expect(try shown() == ["10.0.0.5/32"])
+    }
+
+    private func plan(label: String?, isPreferred: Bool) -> RoutingPlan {
+      var plan = RoutingPlan()
+      plan.prefixed = [first, v6]
+      plan.options[first.identity] = AddressOptions(label: label)
+      plan.options[v6.identity] = AddressOptions(isPreferred: isPreferred)
+      return plan
+    }
+
+    private func expectOptions(label: String, isPreferred: Bool) throws {
+      let ours = try table.addresses().filter(\.isOurs)
+      #expect(ours.map(\.label) == [label, nil])
+      #expect(ours.last?.flags.contains(.deprecated) == !isPreferred)
+      #expect(ours.allSatisfy { $0.lifetime != nil })
+    }
+
+    @Test func optionsSurviveChangesOfPrefixAndOrder() throws {
+      try namespace.ip(["addr add 2001:db8::1/64 dev d0 nodad"])
+      table.configure(plan(label: "d0:dns", isPreferred: true))
+      #expect(table.add([first, v6], lifetime: .seconds(300)) == [])
+      try expectOptions(label: "d0:dns", isPreferred: true)
+      for change in ["add 192.0.2.1/24", "add 10.0.0.1/24", "del 10.0.0.1/24", "del 2001:db8::1/64"] {
+        try namespace.ip(["addr \(change) dev d0"])
+        table.reviewRoutes()
+        try expectOptions(label: "d0:dns", isPreferred: true)
+      }
+      let guardian = try namespace.run { try AddressTable() }
+      #expect(guardian.remove([first, v6]) == [])
+      #expect(try shown() == ["192.0.2.1/24"])
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func optionsChangeWithoutAGap(byRestart: Bool, isAlone: Bool) throws {
+      if !isAlone { try addOwnAddress() }
+      #expect(table.add([first, v6], lifetime: .seconds(300)) == [])
+      // The kernel would delete this route if the VIP were missing for a moment.
+      try namespace.ip(["route add 203.0.113.0/24 dev d0 src 10.0.0.5"])
+      for label in ["d0:dns", "web", nil] as [String?] {
+        let agent: AddressTable = try byRestart ? namespace.run { try AddressTable() } : table
+        agent.configure(plan(label: label, isPreferred: label != nil))
+        #expect(agent.add([first, v6], lifetime: .seconds(300)) == [])
+        try expectOptions(label: label ?? "d0", isPreferred: label != nil)
+        #expect(try namespace.command("ip route show 203.0.113.0/24") != "")
+      }
     }
 
     @Test func hostAddressesOfAnEarlierAgentAreTakenOver() throws {

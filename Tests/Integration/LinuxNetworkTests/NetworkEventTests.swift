@@ -73,7 +73,8 @@ import Testing
       interfaceIndex: 3,
       flags: [.noPrefixRoute, .permanent],
       protocolTag: 0,
-      lifetime: nil
+      lifetime: nil,
+      label: "eth0"
     )
     #expect(decode(RecordedMessages.v4Added) == [.addressAdded(expected)])
     #expect(decode(RecordedMessages.v4Removed) == [.addressRemoved(expected)])

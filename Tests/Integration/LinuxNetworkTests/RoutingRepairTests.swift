@@ -122,6 +122,94 @@ extension KernelTests {
       #expect(try namespace.command(show) == before)
     }
 
+    // MARK: In front of the host's own route
+
+    private let own = "default via 10.0.0.9 dev d0"
+    private let leading = "default via 10.0.0.9 dev d0 proto 66 scope site src 10.0.0.5"
+
+    private func defaults() throws -> [String] {
+      try namespace.command("ip -4 route show default").split(separator: "\n")
+        .map { $0.split(separator: " ").joined(separator: " ") }
+    }
+
+    private func lead() throws {
+      try namespace.ip(["route add \(own)"])
+      try configure(["route default via 10.0.0.9 src 10.0.0.5"], ["route default via 10.0.0.9 src 10.0.0.6"])
+      #expect(table.add([one]) == [])
+      table.reviewRoutes()
+      #expect(try defaults() == [leading, own])
+      #expect(news() == [])
+    }
+
+    @Test(arguments: ["release", "reload", "guardian", "successor", "kernel"])
+    func theOwnRouteServesAgain(after end: String) throws {
+      try lead()
+      let entry = try #require(RoutingEntry("route default via 10.0.0.9 src 10.0.0.5"))
+      let other = try namespace.run { try AddressTable() }
+      switch end {
+      case "release": #expect(table.remove([one]) == [])
+      case "reload": try configure([])
+      case "guardian": #expect(other.withdraw([entry, entry]).count == 1)
+      case "successor":
+        other.configure(RoutingPlan(groups: [GroupRouting(addresses: [one], entries: [entry])]))
+        #expect(other.add([one]) == [])
+        #expect(try defaults() == [leading, own])
+        #expect(other.remove([one]) == [])
+      default: try namespace.ip(["addr del 10.0.0.5/32 dev d0"])
+      }
+      #expect(try defaults() == [own])
+    }
+
+    @Test(
+      arguments: [
+        ["route del default proto 66"], ["route replace default via 10.0.0.8 proto 66"],
+        ["route del default proto 66", "route append default via 10.0.0.8 proto 66"],
+        ["route del default proto boot", "route prepend default via 10.0.0.9"],
+        ["route del default proto boot", "route replace default via 10.0.0.9"],
+      ] as [[String]]
+    )
+    func aRouteReturnsToTheFront(after changes: [String]) throws {
+      try lead()
+      try namespace.ip(changes)
+      try waitUntil("the route is restored") { table.add([one]) == [] && news().count == 1 }
+      #expect(try defaults() == [leading, own])
+    }
+
+    @Test(arguments: [true, false])
+    func aStaleGatewayDoesNotAlternateTheSource(ownIsFirst: Bool) throws {
+      try namespace.ip(["neigh add 10.0.0.9 dev d0 lladdr 02:00:00:00:00:09 nud stale"])
+      if ownIsFirst {
+        try lead()
+      } else {
+        try configure(["route default via 10.0.0.9 src 10.0.0.5"])
+        #expect(table.add([one]) == [])
+        try namespace.ip(["route append \(own)"])
+        try waitUntil("the route is restored") { table.add([one]) == [] && news().count == 1 }
+      }
+      for _ in 1...4 { #expect(try namespace.command("ip route get 203.0.113.5").contains("src 10.0.0.5 ")) }
+    }
+
+    @Test func onlyOneGroupGoesInFront() throws {
+      try lead()
+      #expect(table.remove([one]) == [])
+      #expect(table.add([one, two]) == [])
+      table.reviewRoutes()
+      #expect(try defaults() == [leading, own])
+      #expect(table.takeRoutingNews().refused.count == 1)
+      #expect(table.remove([one]) == [])
+      table.reviewRoutes()
+      #expect(try defaults() == [own + " proto 66 scope site src 10.0.0.6", own])
+    }
+
+    @Test func inIPv6TheAdvisedMetricGoesInFront() throws {
+      try namespace.ip(["route add 2001:db8:1::/48 via 2001:db8::9"])
+      try configure(["route 2001:db8:1::/48 via 2001:db8::8"])
+      #expect(table.add([one]) == [])
+      #expect(news().first?.hasSuffix("`metric` from 1 to 1023") == true)
+      try configure(["route 2001:db8:1::/48 via 2001:db8::8 metric 1023"])
+      #expect(try namespace.command("ip route get 2001:db8:1::1").contains("via 2001:db8::8 "))
+    }
+
     @Test func groupsDoNotTakeAPlaceFromEachOther() throws {
       try configure(["route 10.1.0.0/16 dev d0"], ["route 10.1.0.0/16 dev d1"])
       #expect(table.add([one, two]) == [])

@@ -26,7 +26,7 @@ struct ConfigurationTableTests {
       let excluded =
         [
           "nodes.NAME": ["addresses"], "groups.NAME.require": ["of"], "bgp": ["router-id"],
-          "bgp.peers": ["source", "next-hop"],
+          "bgp.peers": ["source", "next-hop"], "groups.NAME.virtual-addresses": ["preferred"],
         ][section] ?? []
       expectSame(documented, codes(in: answer.suggestion ?? "") + kinds + excluded)
     }

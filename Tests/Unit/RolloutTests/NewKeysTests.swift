@@ -14,6 +14,8 @@ import Testing
     ("groups: { web: { ride-through: 0s } }", "0.10.0", nil),
     ("groups: { web: { run-hooks: at-once } }", "0.4.0", "run-hooks"),
     ("groups: { web: { run-hooks: when-final } }", "0.5.0", nil),
+    ("groups: { web: { virtual-addresses: [x, { label: a }] } }", "0.4.0", "label"),
+    ("groups: { web: { virtual-addresses: [{ preferred: false }] } }", "0.4.0", "preferred"),
     ("groups: { web: { probes: { a: { http: x, debounce: 1s } } } }", "0.3.0", "debounce (of this kind of probe)"),
     ("groups: { web: { probes: { a: { http: x, when-full: fail } } } }", "0.4.0", "when-full"),
     ("groups: { web: { probes: { a: { http: x, when-full: keep } } } }", "0.5.0", nil),

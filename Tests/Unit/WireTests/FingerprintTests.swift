@@ -145,6 +145,8 @@ struct FingerprintTests {
         "routes": { $0.routes = [route] }, "rules": { $0.rules = [rule] }, "services": { $0.services = [service] },
         "delivery": { $0.delivery = .anycast(nil, overlap: nil) }, "vrrp": { $0.vrrp = .init(number: 51) },
         "withoutPrefixRoute": { $0.withoutPrefixRoute = Set($0.virtualAddresses) },
+        "labels": { $0.labels = [$0.virtualAddresses[0]: "eth0:web"] },
+        "preferred": { $0.preferred = Set($0.virtualAddresses) },
         "priorities": { $0.priorities.reverse() }, "preempt": { $0.preempt = false },
         "preemptDelay": { $0.preemptDelay = .zero }, "probes": { $0.probes = [] }, "rule": { $0.rule = .probe("port") },
         "whenAllFail": { $0.whenAllFail = .drop },

@@ -61,7 +61,9 @@ final class LocalTranslations {
     if BootClock.now - verdicts.since >= Self.lifetime { verdicts = (BootClock.now, [:]) }
     let unknown = Set<IPAddress>(translations.lazy.map(\.target)).filter { verdicts.isLocal[$0] == nil }
     if !unknown.isEmpty {
-      let own: [String] = InterfaceAddress.all().filter { shared.addresses.contains($0.address) }.map(\.interface)
+      // getifaddrs(3) would give a VIP's label in place of its interface.
+      let present: [InstalledAddress] = (try? InstalledAddress.reachable()) ?? []
+      let own: [String] = present.filter { shared.addresses.contains($0.address) }.map(\.interface)
       let links = try ContainerLinks(except: shared.interfaces.union(own))
       for target in unknown { verdicts.isLocal[target] = links.leadsToThisHost(target) }
     }

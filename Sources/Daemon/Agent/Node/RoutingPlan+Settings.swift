@@ -16,6 +16,11 @@ extension ClusterSettings {
     for group in ownGroups where group.delivery.virtualMAC != nil {
       for address in group.virtualAddresses { plan.interfaces[address] = group.virtualInterface(of: address) }
     }
+    for group in ownGroups {
+      // Labels exist only in IPv4, and preference only in IPv6.
+      for (address, label) in group.labels { plan.options[address.identity] = AddressOptions(label: label) }
+      for address in group.preferred { plan.options[address.identity] = AddressOptions(isPreferred: true) }
+    }
     plan.interfaceGroup = LeaseGate.interfaceGroup(of: gateName)
     plan.prefixed = Set(ownGroups.flatMap(\.virtualAddresses))
     plan.nodeAddresses = Set(node.boundAddresses)

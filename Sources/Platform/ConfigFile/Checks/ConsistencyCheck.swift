@@ -128,6 +128,8 @@ struct ConsistencyCheck {
     settings.safety = (group.safety ?? draft.safety)?.value ?? draft.defaultSafety
     settings.isSafetyDefault = group.safety == nil && draft.safety == nil
     settings.untracked = group.untracked
+    settings.labels = group.labels
+    settings.preferred = group.preferred
     settings.withoutPrefixRoute = Set(group.prefixRoutes.filter { !$0.value }.keys)
     settings.routes = group.routes.map(\.value)
     settings.rules = group.rules.map(\.value)

@@ -81,6 +81,18 @@ enum AddressText {
     return (address, prefix, interface)
   }
 
+  /// The label of an IPv4 address, which has the size of an interface name.
+  static func label(_ text: String) throws(UnreadableText) -> String {
+    let isPrintable: Bool = text.utf8.allSatisfy { (byte: UInt8) in byte > 0x20 && byte < 0x7f }
+    guard isPrintable, !text.contains("/"), (1...15).contains(text.utf8.count) else {
+      throw UnreadableText(
+        "expected 1 to 15 ASCII characters without spaces or `/`, found \(quoted(text))",
+        "write, for example, `\"eth0:dns\"`"
+      )
+    }
+    return text
+  }
+
   /// `ADDRESS:PORT`, `[ADDRESS]:PORT` or `localhost:PORT`.
   static func endpoint(_ text: String, usualPort: UInt16 = 80) throws(UnreadableText) -> Endpoint {
     try refusePortAlone(text)

@@ -15,6 +15,7 @@ extension Reader where Value == DraftGroup {
       map in
       let interface = map.optional("interface", .interface)
       let addresses: [DraftAddress]? = virtualAddresses(map, on: interface)
+      let preferred: [VirtualAddress] = (addresses ?? []).filter(\.isPreferred).map(\.address.value)
       let hasVIPs: Bool = map.has("virtual-addresses")
       let probes = map.optional("probes", Reader<[DraftProbe]>.probes(hasVIPs: hasVIPs).withKeys)
       adviseProbes(map)
@@ -32,10 +33,9 @@ extension Reader where Value == DraftGroup {
         virtualAddresses: addresses?.map(\.address) ?? [],
         untracked: Set(addresses?.filter { !$0.isTracked }.map(\.address.value) ?? []),
         unadvertised: addresses?.filter { !$0.isAdvertised }.map(\.address) ?? [],
-        prefixRoutes: Dictionary(
-          addresses?.compactMap { address in address.hasPrefixRoute.map { (address.address.value, $0) } } ?? [],
-          uniquingKeysWith: { $1 }
-        ),
+        prefixRoutes: written(\.hasPrefixRoute, of: addresses),
+        labels: written(\.label, of: addresses),
+        preferred: Set(preferred),
         routes: map.optional("routes", .routes(of: addresses?.map(\.address.value) ?? [])) ?? [],
         rules: map.optional("rules", .rules) ?? [],
         services: map.optional("services", .services(of: addresses?.map(\.address.value) ?? [])) ?? [],
@@ -69,6 +69,16 @@ extension Reader where Value == DraftGroup {
         runHooks: map.located("run-hooks", .runHooks)
       )
     }
+  }
+
+  /// The value of a key for each VIP that has it.
+  private static func written<Setting>(
+    _ key: KeyPath<DraftAddress, Setting?>,
+    of addresses: [DraftAddress]?
+  ) -> [VirtualAddress: Setting] {
+    var values: [VirtualAddress: Setting] = [:]
+    for address in addresses ?? [] { values[address.address.value] = address[keyPath: key] }
+    return values
   }
 
   /// A provider or a load balancer may serve an address that the host never sees.
@@ -155,6 +165,8 @@ private struct DraftAddress {
   var hasPrefixRoute: Bool?
   /// Whether VRRP's advertisements name it.
   var isAdvertised: Bool = true
+  var label: String?
+  var isPreferred: Bool = false
 }
 
 extension Reader where Value == [DraftAddress] {
@@ -178,9 +190,16 @@ extension Reader where Value == DraftAddress {
       let isTracked = map.optional("track", .bool) ?? true
       let hasPrefixRoute = map.optional("prefix-route", .bool)
       let isAdvertised: Bool = map.optional("advertise", .bool) ?? true
+      let label: String? = map.optional("label", Reader<String>.scalar("a label", AddressText.label))
+      let isPreferred: Bool = map.optional("preferred", .bool) ?? false
       let text = Reader<Written>.scalar("a virtual address", example: "192.0.2.10/24", Written.init)
       let written = map.required("address", text.located, example: "address: 192.0.2.10/24")
       guard let written else { return nil }
+      if written.value.address.family == .v4 {
+        map.reject(["preferred"], because: "only IPv6 VIPs are deprecated", "name the VIP as the `source` of a route")
+      } else {
+        map.reject(["label"], because: "Linux has no labels for IPv6 addresses", "remove `label`")
+      }
       if map.has("interface") {
         guard own != nil else { return nil }
         guard written.value.interface == nil || written.value.interface == own else {
@@ -195,7 +214,14 @@ extension Reader where Value == DraftAddress {
       return written.value.on(own ?? interface, Located(value: map.subject, position: written.position))
         .map { Located(value: $0, position: map.position) }
         .map {
-          DraftAddress(address: $0, isTracked: isTracked, hasPrefixRoute: hasPrefixRoute, isAdvertised: isAdvertised)
+          DraftAddress(
+            address: $0,
+            isTracked: isTracked,
+            hasPrefixRoute: hasPrefixRoute,
+            isAdvertised: isAdvertised,
+            label: label,
+            isPreferred: isPreferred
+          )
         }
     }
     let short = Reader<Written>.scalar("a virtual address", Written.init)

@@ -1,5 +1,6 @@
-// Services such as dnsmasq learn the local networks from the host's addresses. So a VIP has its configured prefix where nothing
-// else tells of its subnet, and is a /32 or /128 everywhere else. Docs/Design/Rationale.md, "VIPs are host addresses".
+// The kernel picks the source towards a router by the prefixes of the host's addresses, and services such as dnsmasq learn the
+// local networks from them. So a VIP has its configured prefix where nothing else tells of its subnet, and is a /32 or /128
+// everywhere else. Docs/Design/Rationale.md, "VIPs are host addresses".
 
 import Base
 import CLinux
@@ -20,9 +21,6 @@ struct AddressPrefixes {
   }
 
   private var allowed: Set<VirtualAddress> = []
-  private var nodeAddresses: Set<IPAddress> = []
-  /// Where each node address was seen last, since a DHCP client may have taken it away for a moment.
-  private var homes: [IPAddress: Int32] = [:]
   /// The prefix lengths of the VIPs that are not installed as /32 or /128.
   private var lengths: [Key: Int] = [:]
   /// Whether the next VIP of each subnet gets its prefix. This cache saves an address dump for each group of a
@@ -32,6 +30,8 @@ struct AddressPrefixes {
   private(set) var isUnsettled: Bool = false
 
   var isIdle: Bool { allowed.isEmpty && lengths.isEmpty }
+  /// The IPv4 VIPs that have the prefix of their subnet.
+  var primaries: Set<IPAddress> { Set(lengths.keys.map(\.address).filter { $0.family == .v4 }) }
 
   /// - Parameter addresses: The VIPs that this host may hold.
   mutating func configure(_ addresses: Set<VirtualAddress>, nodeAddresses: Set<IPAddress>) {
@@ -41,9 +41,8 @@ struct AddressPrefixes {
       return virtual.prefixLength < virtual.address.width && virtual.interface != "lo" && !virtual.address.isLinkLocal
         && !nodeAddresses.contains(where: subnet.contains) && InstalledAddress.kernelKeepsTags
     }
-    if wanted != allowed || nodeAddresses != self.nodeAddresses { isUnsettled = true }
-    (allowed, self.nodeAddresses) = (wanted, nodeAddresses)
-    homes = homes.filter { nodeAddresses.contains($0.key) }
+    if wanted != allowed { isUnsettled = true }
+    allowed = wanted
   }
 
   func candidate(_ address: VirtualAddress, on interface: Int32, parent: Int32?) -> Candidate? {
@@ -120,15 +119,14 @@ struct AddressPrefixes {
       note(entry)
       return true
     }
-    let lifetime: Duration? = present.first?.lifetime
     // IPv4 allows both at once, so the VIP is never missing.
     if entry.place.address.family == .v4, outdated.count == present.count {
-      guard Self.add(entry, lifetime, isKnown: false, over: &socket) else { return false }
+      guard Self.add(entry, like: present.first, isKnown: false, over: &socket) else { return false }
     }
     guard AddressEntry.delete(outdated, over: &socket).allSatisfy({ $0 == nil }) else { return false }
     note(entry)
     // In IPv4 this only tells those who follow netlink events that the VIP is still there.
-    return Self.add(entry, lifetime, isKnown: true, over: &socket)
+    return Self.add(entry, like: present.first, isKnown: true, over: &socket)
   }
 
   private mutating func note(_ entry: AddressEntry) {
@@ -145,7 +143,6 @@ struct AddressPrefixes {
   /// Finds the subnets in which the host has no address other than these VIPs.
   private mutating func survey(_ candidates: [Candidate], among installed: [InstalledAddress]) {
     let own: [InstalledAddress] = installed.filter { !$0.isOurs }
-    for address in own where nodeAddresses.contains(address.address) { homes[address.address] = address.interfaceIndex }
     let places = Set<Key>(candidates.map(\.place))
     // These are the VIPs of groups that were added earlier, or of another cluster on this host.
     let primaries: [InstalledAddress] = installed.filter {
@@ -159,8 +156,7 @@ struct AddressPrefixes {
           || other.prefixLength < subnet.prefixLength && other.interfaceIndex == candidate.link
             && IPNetwork(of: other.address, prefixLength: other.prefixLength).contains(subnet.address)
       }
-      vacancies[candidate.subnet] =
-        !isKnown && !taken.contains(candidate.subnet) && !homes.values.contains(candidate.link)
+      vacancies[candidate.subnet] = !isKnown && !taken.contains(candidate.subnet)
     }
   }
 
@@ -170,12 +166,12 @@ struct AddressPrefixes {
 
   private static func add(
     _ entry: AddressEntry,
-    _ lifetime: Duration?,
+    like former: InstalledAddress?,
     isKnown: Bool,
     over socket: inout NetlinkSocket
   ) -> Bool {
     let outcomes: [Errno?] = socket.perform(count: 1) { _ throws(Errno) in
-      try AddressRequest(entry).add(lifetime: lifetime, isKnown: isKnown)
+      try AddressRequest(entry).add(lifetime: former?.lifetime, isKnown: isKnown, options: former?.options)
     }
     return outcomes.allSatisfy { $0 == nil }
   }

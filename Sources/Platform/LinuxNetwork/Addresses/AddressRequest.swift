@@ -59,14 +59,14 @@ struct AddressRequest: ~Copyable {
   /// The request to add it.
   ///
   /// - Parameter isKnown: Whether it is Baton's already, and to be brought up to date. Any other that is there makes the
-  ///   request fail (EEXIST).
-  func add(lifetime: Duration?, isKnown: Bool) throws(Errno) -> RouteRequest {
+  ///   request fail (EEXIST). An update does not change the label.
+  func add(lifetime: Duration?, isKnown: Bool, options: AddressOptions? = nil) throws(Errno) -> RouteRequest {
     rtnl_addr_set_scope(object, Int32(RT_SCOPE_UNIVERSE.rawValue))
     let noDetection = family == .v6 ? IFA_F_NODAD : 0
     rtnl_addr_set_flags(object, UInt32(IFA_F_NOPREFIXROUTE | noDetection))
     let valid = lifetime.map(Self.seconds) ?? .max
     rtnl_addr_set_valid_lifetime(object, valid)
-    rtnl_addr_set_preferred_lifetime(object, family == .v6 ? 0 : valid)
+    rtnl_addr_set_preferred_lifetime(object, family == .v4 || options?.isPreferred == true ? valid : 0)
     var message: OpaquePointer?
     let result = rtnl_addr_build_add_request(
       object,
@@ -78,6 +78,10 @@ struct AddressRequest: ~Copyable {
     // libnl's address object does not know the protocol tag.
     let tagged = nla_put_u8(message, Int32(RouteConstants.addressProtocol), InstalledAddress.batonTag)
     guard tagged == 0 else { throw Errno(library: tagged) }
+    if let label = options?.label {
+      let isComplete: Bool = request.put(Int32(IFA_LABEL), Array(label.utf8) + [0])
+      guard isComplete else { throw Errno(code: ENOMEM) }
+    }
     return request
   }
 

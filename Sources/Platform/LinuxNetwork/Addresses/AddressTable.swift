@@ -26,8 +26,8 @@ package final class AddressTable: Sendable {
   /// address of the host depends on it, or it on them.
   /// Clients in its configured network are answered by the host's own addresses there, or else by a route
   /// that comes and goes with it. IPv6 addresses skip duplicate address detection, which would keep them silent for a
-  /// second, and are deprecated, so that the host's own connections never leave from an address that may move away under
-  /// them.
+  /// second, and are deprecated by default, so that the host's own connections do not leave from an address that may move
+  /// away under them.
   ///
   /// - Parameter lifetime: After how long the kernel removes them by itself, in whole seconds, rounded up, at least
   ///   one; nil for never. Either replaces what was said before.

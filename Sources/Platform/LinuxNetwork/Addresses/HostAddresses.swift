@@ -14,8 +14,9 @@ struct HostAddresses: ~Copyable, Sendable {
   private var held: [VirtualAddress: Int32] = [:]
   /// For draining addresses with a virtual MAC address, the parent interface through which their replies leave.
   private var detours: [VirtualAddress: Int32] = [:]
-  /// Whether `AddressOrder` has failed, so that the next refresh tries again.
+  /// Whether `AddressOrder` is due or has failed, so that the next refresh runs it.
   private var isOrderUnsettled = false
+  private var options: [VirtualAddress.Identity: AddressOptions] = [:]
   private var prefixes = AddressPrefixes()
   private var routes = SubnetRoutes()
   private(set) var routing = HostRouting()
@@ -63,12 +64,13 @@ struct HostAddresses: ~Copyable, Sendable {
     let coming = services.isIdle ? [] : Set(addresses.filter { held[$0] == nil })
     if !coming.isEmpty { services.follow { held[$0] != nil || coming.contains($0) } }
     if !prefixes.isIdle { choosePrefixes(for: addresses, places) }
-    var outcomes = socket.perform(count: addresses.count) { [prefixes] number throws(Errno) in
+    var outcomes = socket.perform(count: addresses.count) { [prefixes, options] number throws(Errno) in
       let address = addresses[number]
       let index = try places.index(of: address)
       if let refusal = Self.refusal(of: address) { throw refusal }
       let entry: AddressEntry = prefixes.entry(address.address, on: index)
-      return try AddressRequest(entry).add(lifetime: lifetime, isKnown: held[address] == index)
+      let isKnown: Bool = held[address] == index
+      return try AddressRequest(entry).add(lifetime: lifetime, isKnown: isKnown, options: options[address.identity])
     }
     takeOver(addresses, places, lifetime, &outcomes)
     for (address, outcome) in zip(addresses, outcomes) {
@@ -140,8 +142,11 @@ struct HostAddresses: ~Copyable, Sendable {
       }
       // IPv6 keeps the prefix that is there, and deletes an address only under that.
       prefixes.adopt(entry)
+      // It may have the label of an earlier configuration.
+      isOrderUnsettled = true
+      let wanted: AddressOptions? = options[addresses[number].identity]
       let answers: [Errno?] = socket.perform(count: 1) { _ throws(Errno) in
-        try AddressRequest(entry).add(lifetime: lifetime, isKnown: true)
+        try AddressRequest(entry).add(lifetime: lifetime, isKnown: true, options: wanted)
       }
       outcomes[number] = answers.first ?? nil
     }
@@ -236,7 +241,9 @@ struct HostAddresses: ~Copyable, Sendable {
     if !routing.isIdle { routing.review(over: &socket) { [held] in held[$0] != nil } }
   }
 
-  private mutating func settleOrder() { isOrderUnsettled = (try? AddressOrder.restore(held, over: &socket)) == nil }
+  private mutating func settleOrder() {
+    isOrderUnsettled = (try? AddressOrder.restore(held, options: options, over: &socket)) == nil
+  }
 
   /// Reconciles the interfaces for virtual MAC addresses. The node itself notices an address that vanished with one.
   private mutating func reviewInterfaces() {
@@ -246,6 +253,9 @@ struct HostAddresses: ~Copyable, Sendable {
 
   /// Applies the plan, and returns the addresses whose interface has changed.
   mutating func configure(_ plan: RoutingPlan) -> [VirtualAddress] {
+    // The next refresh applies the options.
+    if options != plan.options { isOrderUnsettled = true }
+    options = plan.options
     prefixes.configure(plan.prefixed, nodeAddresses: plan.nodeAddresses)
     if prefixes.isUnsettled { settlePrefixes() }
     let changed = routes.unwanted.symmetricDifference(plan.withoutPrefixRoute)
@@ -319,7 +329,7 @@ struct HostAddresses: ~Copyable, Sendable {
   /// Installs the subnet routes with the lifetime of the addresses. Errors are ignored, since a VIP is still useful
   /// without.
   private mutating func installRoutes() {
-    let needed = routes.needed
+    let needed = routes.needed(primaries: prefixes.primaries)
     guard !needed.isEmpty else { return }
     let lifetime = routes.lifetime
     _ = socket.perform(count: needed.count) { number throws(Errno) in try needed[number].request(.install(lifetime)) }

@@ -44,6 +44,8 @@ package struct InstalledAddress: Hashable, Sendable {
   package let protocolTag: UInt8
   /// How long it stays from the moment it was reported, in whole seconds; nil for ever.
   package let lifetime: Duration?
+  /// IFA_LABEL, which is the interface's name by default; nil in IPv6.
+  package let label: String?
 
   package init(
     address: IPAddress,
@@ -52,7 +54,8 @@ package struct InstalledAddress: Hashable, Sendable {
     interfaceIndex: Int32,
     flags: Flags,
     protocolTag: UInt8,
-    lifetime: Duration?
+    lifetime: Duration?,
+    label: String? = nil
   ) {
     self.address = address
     self.prefixLength = prefixLength
@@ -61,6 +64,7 @@ package struct InstalledAddress: Hashable, Sendable {
     self.flags = flags
     self.protocolTag = protocolTag
     self.lifetime = lifetime
+    self.label = label
   }
 
   /// Whether Baton added it, in this incarnation or an earlier one.
@@ -128,10 +132,12 @@ extension InstalledAddress {
     var flags = UInt32(shortFlags)
     var tag: UInt8 = 0
     var lifetime: Duration?
+    var label: String?
     for (type, value) in message.attributes(after: MemoryLayout<ifaddrmsg>.size) {
       switch type {
       case Int(IFA_LOCAL): local = IPAddress(bytes: value)
       case Int(IFA_ADDRESS): peer = IPAddress(bytes: value)
+      case Int(IFA_LABEL): label = value.text
       case Int(IFA_FLAGS): flags = value.read(UInt32.self, at: 0) ?? flags
       case RouteConstants.addressProtocol: tag = value.first ?? 0
       case Int(IFA_CACHEINFO):
@@ -153,7 +159,8 @@ extension InstalledAddress {
       interfaceIndex: index,
       flags: Flags(rawValue: flags),
       protocolTag: tag,
-      lifetime: lifetime
+      lifetime: lifetime,
+      label: label
     )
   }
 }

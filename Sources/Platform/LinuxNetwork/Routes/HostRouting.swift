@@ -1,8 +1,9 @@
 // Routes and rules that come and go with addresses. They are there while one of their group's addresses is: added after the
 // addresses and removed before them. Several groups may have the same one.
 //
-// What the host has by itself stays as it is. The kernel keeps one route for each destination, table and metric, so Baton's
-// has to stay away then, and that is reported.
+// What the host has by itself stays as it is. If it has a route with the same destination, table and metric, an IPv4 route
+// with a VIP as its source goes in front: the kernel removes that with the VIP, even if no process of Baton is left. Any
+// other route stays away, and that is reported.
 
 import Base
 import Glibc
@@ -31,8 +32,10 @@ package struct RoutingPlan: Hashable, Sendable {
   package var interfaceGroup: UInt32 = 0
   /// The addresses that keep their prefix where the host has no other address in their network.
   package var prefixed: Set<VirtualAddress> = []
-  /// The node's own addresses. On their interfaces and in their networks, no address keeps its prefix.
+  /// The node's own addresses. In their networks, no address keeps its prefix.
   package var nodeAddresses: Set<IPAddress> = []
+  /// The options of the addresses that have any.
+  package var options: [VirtualAddress.Identity: AddressOptions] = [:]
 
   package init(groups: [GroupRouting] = [], withoutPrefixRoute: Set<VirtualAddress> = []) {
     (self.groups, self.withoutPrefixRoute) = (groups, withoutPrefixRoute)
@@ -63,6 +66,8 @@ package enum RoutingNews: Hashable, Sendable, CustomStringConvertible {
 /// The routes and rules of the groups, and which of them are there.
 struct HostRouting: Sendable {
   private var groups: [GroupRouting] = []
+  /// The routes that go in front of the host's own.
+  private var leading: Set<VirtualRoute> = []
   private var installed: Set<RoutingEntry> = []
   /// The errors of wanted entries that are missing.
   private(set) var refused: [RoutingEntry: Errno] = [:]
@@ -97,14 +102,24 @@ struct HostRouting: Sendable {
     guard new != groups else { return }
     let former = groups.flatMap(\.entries)
     groups = new
+    let sources = Set<IPAddress>(new.flatMap(\.addresses).map(\.address).filter { $0.family == .v4 })
+    let routes: [VirtualRoute] = new.flatMap(\.entries).compactMap(\.asRoute)
+    leading = Set(routes.filter { route in route.source.map { sources.contains($0) } ?? false })
     withdraw(former, over: &socket, while: isHeld)
     review(over: &socket, while: isHeld)
   }
 
   /// Compares everything with the kernel's tables, and puts right what is missing, changed or out of order.
-  mutating func review(over socket: inout NetlinkSocket, while isHeld: (VirtualAddress) -> Bool) {
+  ///
+  /// - Parameter isRefresh: Only a refresh puts a route in front again, since that causes an event, and so another review.
+  mutating func review(
+    isRefresh: Bool = false,
+    over socket: inout NetlinkSocket,
+    while isHeld: (VirtualAddress) -> Bool
+  ) {
     let begun: Instant = BootClock.now
     let entries: [RoutingEntry] = wanted(groups, isHeld)
+    if isRefresh { deleteShadowed(over: &socket) }
     install(entries.compactMap(\.asRoute), isCompared: true, over: &socket)
     install(entries.compactMap(\.asRule), over: &socket)
     // A router's table takes long to read. Refreshes spend a fiftieth of the time on that at most.
@@ -120,7 +135,7 @@ struct HostRouting: Sendable {
     over socket: inout NetlinkSocket,
     while isHeld: (VirtualAddress) -> Bool
   ) {
-    if isRefresh, BootClock.now >= nextComparison { return review(over: &socket, while: isHeld) }
+    if isRefresh, BootClock.now >= nextComparison { return review(isRefresh: true, over: &socket, while: isHeld) }
     let concerned = Set<VirtualAddress>(addresses)
     let entries: [RoutingEntry] = wanted(groups.filter { $0.addresses.contains(where: concerned.contains) }, isHeld)
     install(entries.compactMap(\.asRoute), isCompared: false, over: &socket)
@@ -156,8 +171,24 @@ struct HostRouting: Sendable {
       for (number, outcome) in zip(free, Self.add(free.map { routes[$0] }, over: &socket)) {
         outcomes[number] = outcome
       }
+      var used = Set<VirtualRoute.Key>(taken.filter { outcomes[$0] == nil }.map { routes[$0].place })
+      for number in taken where leading.contains(routes[number]) && !used.contains(routes[number].place) {
+        outcomes[number] = Self.add([routes[number]], mode: .prepend, over: &socket)[0]
+        if outcomes[number] == nil { used.insert(routes[number].place) }
+      }
     }
     for (route, outcome) in zip(routes, outcomes) { note(.route(route), outcome) }
+  }
+
+  /// Deletes the leading routes that have fallen behind a foreign one. The kernel cannot move a route, so they are added again.
+  private func deleteShadowed(over socket: inout NetlinkSocket) {
+    let routes: [VirtualRoute] = installed.compactMap(\.asRoute).filter { leading.contains($0) }
+    guard !routes.isEmpty, let listed = try? InstalledRoute.tagged(.v4, over: &socket) else { return }
+    let places: [VirtualRoute.Key: [InstalledRoute]] = Dictionary(grouping: listed, by: \.place)
+    for route in routes {
+      guard let found = places[route.place]?.first, found.isShadowed(over: &socket) else { continue }
+      _ = Self.delete([route], over: &socket)
+    }
   }
 
   /// Verifies installed routes that gave EEXIST. A changed route is restored; a route replaced by one without Baton's
@@ -173,12 +204,17 @@ struct HostRouting: Sendable {
       let places: [VirtualRoute.Key: [InstalledRoute]] = Dictionary(grouping: listed, by: \.place)
       for number in numbers {
         let route: VirtualRoute = routes[number]
-        guard let found = places[route.place] else {
-          installed.remove(.route(route))
-          continue
-        }
+        let found: [InstalledRoute] = places[route.place] ?? []
         if found.contains(where: { $0.matches(route, query) }) { continue }
-        outcomes[number] = Self.add([route], isReplacing: true, over: &socket)[0]
+        if leading.contains(route) {
+          // A replacement could hit the host's own route.
+          _ = Self.delete(found.compactMap { $0.version(of: route) }, over: &socket)
+          outcomes[number] = Self.add([route], mode: .prepend, over: &socket)[0]
+        } else if found.isEmpty {
+          installed.remove(.route(route))
+        } else {
+          outcomes[number] = Self.add([route], mode: .replace, over: &socket)[0]
+        }
       }
     }
   }
@@ -200,11 +236,18 @@ struct HostRouting: Sendable {
   }
 
   private static func explanation(of entry: RoutingEntry) -> String {
-    switch entry {
-    case .route:
-      "this host has another route to the same destination, which is left alone; give Baton's a `metric` of its own"
-    case .rule, .interface, .service, .sync: "it is already configured outside Baton"
-    }
+    guard let route = entry.asRoute else { return "it is already configured outside Baton" }
+    // IPv6 takes a metric of 0 for its default.
+    let lowest: UInt32 = route.family == .v4 ? 0 : 1
+    let advice: String =
+      if route.place.metric > lowest {
+        "give Baton's a `metric` from \(lowest) to \(route.place.metric - 1)"
+      } else if route.family == .v4, route.source == nil {
+        "give that route a higher metric, or Baton's a VIP as its `source`"
+      } else {
+        "give that route a higher metric"
+      }
+    return "this host has another route to the same destination, which is left alone; \(advice)"
   }
 
   /// Removes what is to go with addresses that are about to go.
@@ -231,12 +274,12 @@ struct HostRouting: Sendable {
 
   private static func add(
     _ routes: [VirtualRoute],
-    isReplacing: Bool = false,
+    mode: RoutingRequest.Mode = .exclusive,
     over socket: inout NetlinkSocket
   ) -> [Errno?] {
     let query = InterfaceQuery(socket: socket.descriptor)
     return socket.perform(count: routes.count) { number throws(Errno) in
-      try RoutingRequest(route: routes[number]).add(query, isReplacing: isReplacing)
+      try RoutingRequest(route: routes[number]).add(query, mode: mode)
     }
   }
 

@@ -11,12 +11,33 @@ import System
 struct RoutingRequest {
   let route: VirtualRoute
 
-  /// The request to add it; unless it is to replace another one, it fails (EEXIST) where its place is taken.
+  /// What happens if there is a route with the same destination, table and metric; see ip-route(8).
+  enum Mode {
+    /// The request fails with EEXIST.
+    case exclusive
+    /// The first such route is replaced, whoever owns it.
+    case replace
+    /// The new route goes in front. IPv6 would make a multipath route of the two instead.
+    case prepend
+
+    fileprivate var flags: Int32 {
+      switch self {
+      case .exclusive: NLM_F_CREATE | NLM_F_EXCL
+      case .replace: NLM_F_CREATE | NLM_F_REPLACE
+      case .prepend: NLM_F_CREATE
+      }
+    }
+  }
+
+  /// The request to add it.
   ///
   /// - Parameter query: Finds the interface that it names.
-  func add(_ query: InterfaceQuery, isReplacing: Bool) throws(Errno) -> RouteRequest {
-    let flags = NLM_F_CREATE | (isReplacing ? NLM_F_REPLACE : NLM_F_EXCL)
-    let request = try RouteRequest(Int32(RTM_NEWROUTE), flags, Self.header(route))
+  func add(_ query: InterfaceQuery, mode: Mode) throws(Errno) -> RouteRequest {
+    // While the gateway's neighbour entry is stale, Linux alternates between default routes of equal metric and scope
+    // (fib_select_default). A scope of its own keeps this one in front.
+    let hasRival: Bool = mode == .prepend && route.destination.isEverything
+    let header: rtmsg = Self.header(route, scope: hasRival ? RT_SCOPE_SITE : RT_SCOPE_UNIVERSE)
+    let request = try RouteRequest(Int32(RTM_NEWROUTE), mode.flags, header)
     var isComplete = Self.put(route, into: request)
     if let device = route.device {
       let index = UInt32(bitPattern: try query.index(of: device))
@@ -32,7 +53,8 @@ struct RoutingRequest {
 
   /// The request to remove it, whatever has become of its interface.
   func delete() throws(Errno) -> RouteRequest {
-    let request = try RouteRequest(Int32(RTM_DELROUTE), 0, Self.header(route))
+    // RT_SCOPE_NOWHERE matches any scope.
+    let request = try RouteRequest(Int32(RTM_DELROUTE), 0, Self.header(route, scope: RT_SCOPE_NOWHERE))
     guard Self.put(route, into: request) else { throw Errno(code: ENOMEM) }
     return request
   }
@@ -41,13 +63,14 @@ struct RoutingRequest {
   private static let source = Int32(RTA_PREFSRC.rawValue)
   private static let metrics = Int32(RTA_METRICS.rawValue)
 
-  private static func header(_ route: VirtualRoute) -> rtmsg {
+  /// - Parameter scope: The scope if the route has a gateway.
+  private static func header(_ route: VirtualRoute, scope: rt_scope_t) -> rtmsg {
     var header = rtmsg()
     header.rtm_family = family(route.family)
     header.rtm_dst_len = UInt8(route.destination.prefixLength)
     header.rtm_table = shortTable(route.table)
     header.rtm_protocol = InstalledAddress.batonTag
-    header.rtm_scope = UInt8((route.gateway == nil ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE).rawValue)
+    header.rtm_scope = UInt8((route.gateway == nil ? RT_SCOPE_LINK : scope).rawValue)
     header.rtm_type = UInt8(RTN_UNICAST)
     if route.isOnLink { header.rtm_flags = UInt32(RTNH_F_ONLINK) }
     return header

@@ -42,9 +42,11 @@ struct SubnetRoutes {
   var isUnsettled: Bool { ways.values.contains { $0.isNeeded == nil } }
   func contains(_ subnet: Subnet) -> Bool { ways[subnet] != nil }
 
-  /// The routes that are to be there.
-  var needed: [SubnetRoute] {
-    ways.filter { $0.value.isNeeded == true }.map { SubnetRoute(subnet: $0.key, source: $0.value.addresses.min()) }
+  /// The routes that are to be there. The source is the subnet's primary address, which the kernel also picks towards a router.
+  func needed(primaries: Set<IPAddress>) -> [SubnetRoute] {
+    ways.filter { $0.value.isNeeded == true }.map { (subnet: Subnet, way: Way) -> SubnetRoute in
+      SubnetRoute(subnet: subnet, source: way.addresses.first { primaries.contains($0) } ?? way.addresses.min())
+    }
   }
 
   /// Notes that an address is held.

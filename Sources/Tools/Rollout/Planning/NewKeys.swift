@@ -26,7 +26,15 @@ enum NewKeys {
     Key(name: "run-hooks", since: Version(0, 5, 0)) { tree in
       tree["groups"]?.entries.contains { $0.value["run-hooks"] != nil } ?? false
     },
+    Key(name: "label", since: Version(0, 5, 0)) { tree in vips(of: tree).contains { $0["label"] != nil } },
+    Key(name: "preferred", since: Version(0, 5, 0)) { tree in vips(of: tree).contains { $0["preferred"] != nil } },
   ]
+
+  private static func vips(of tree: ConfigurationTree) -> [ConfigurationTree] {
+    (tree["groups"]?.entries ?? []).flatMap { (group: ConfigurationTree.Entry) -> [ConfigurationTree] in
+      if case .list(let items)? = group.value["virtual-addresses"] { items } else { [] }
+    }
+  }
 
   private static func probes(of tree: ConfigurationTree) -> [ConfigurationTree] {
     (tree["groups"]?.entries ?? []).flatMap { $0.value["probes"]?.entries ?? [] }.map(\.value)
