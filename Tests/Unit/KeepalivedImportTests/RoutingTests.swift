@@ -33,6 +33,7 @@ private func result(_ files: [SourceFile]) -> (lines: [String], decisions: [Stri
   ("src 192.0.2.10 to 10.1.0.0/16 via 192.0.2.1 dev eth1", "10.1.0.0/16 via 192.0.2.1 dev eth1 src 192.0.2.10"),
   ("10.1.0.0/16 gw 192.0.2.1 scope global preference 7 no_track", "10.1.0.0/16 via 192.0.2.1 metric 7"),
   ("default via 192.0.2.1 table 100 onlink", "default via 192.0.2.1 table 100 onlink"),
+  ("10.1.0.0/16 via inet 192.0.2.1 mtu lock 1400", "10.1.0.0/16 via 192.0.2.1 mtu 1400"),
   ("default dev ppp0", "0.0.0.0/0 dev ppp0"), ("inet6 default dev ppp0", "\"::/0 dev ppp0\""),
 ])
 private func `a route is written as Baton takes it`(line: String, expected: String) {
@@ -42,6 +43,7 @@ private func `a route is written as Baton takes it`(line: String, expected: Stri
 
 @Test(arguments: [
   ("from 192.0.2.10 lookup 100 preference 50", "from 192.0.2.10 table 100 priority 50"),
+  ("from all table 100 order 50", "from 0.0.0.0/0 table 100 priority 50"),
   ("fwmark 1 table 100", "from 0.0.0.0/0 fwmark 1 table 100 priority 16384"),
   ("to 10.0.0.0/8 dev eth1 table 100 no_track", "to 10.0.0.0/8 iif eth1 table 100 priority 16384"),
 ])

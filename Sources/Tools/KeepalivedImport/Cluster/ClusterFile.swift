@@ -64,6 +64,9 @@ struct ClusterFile: Hashable {
     var interface: String?
     var isTracked = true
     var isAdvertised: Bool = true
+    var hasPrefixRoute: Bool = true
+    var label: String?
+    var isPreferred: Bool = false
   }
 
   struct Priority: Hashable {

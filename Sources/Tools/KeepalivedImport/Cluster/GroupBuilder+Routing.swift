@@ -15,6 +15,7 @@ extension GroupBuilder {
     let rules = model.rules.map { $0.renamingInterface(name) }
     result.routes += routes.filter { !result.routes.contains($0) }
     result.rules += rules.filter { !result.rules.contains($0) }
+    for route in routes { warnOfRival(of: route) }
     for (host, instance) in members where host != first {
       let isSame =
         instance.routes.map { $0.renamingInterface { _ in "" } }
@@ -32,6 +33,19 @@ extension GroupBuilder {
         )
       }
     }
+  }
+
+  /// keepalived adds a route beside an equal one of the host. Most hosts have a default route, so that case is likely.
+  private mutating func warnOfRival(of route: VirtualRoute) {
+    guard route.destination.isEverything, route.table == RoutingTable.main, (route.metric ?? 0) == 0 else { return }
+    let isV4: Bool = route.family == .v4
+    if isV4, result.addresses.contains(where: { $0.address == route.source }) { return }
+    note(
+      .warning,
+      "has the route `\(route)`, which Baton does not add if the host has a default route of the same metric",
+      isV4
+        ? "in that case add `src` with a VIP, or raise the metric of the host's route" : "in that case add `metric 1`"
+    )
   }
 
   private mutating func noteInterface(_ own: String?, for name: String?, on host: Int) {

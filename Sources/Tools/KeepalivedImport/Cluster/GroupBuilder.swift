@@ -112,12 +112,17 @@ struct GroupBuilder {
         )
       )
     }
+    let effects = AddressEffects(vip: address, instance: instance, host: hosts[host])
+    findings += effects.findings
     result.addresses.append(
       ClusterFile.Address(
         address: address.address,
         prefixLength: address.prefixLength ?? address.address.width,
         interface: name == result.interface ? nil : name,
-        isTracked: isTracked
+        isTracked: isTracked,
+        hasPrefixRoute: address.hasPrefixRoute,
+        label: address.label,
+        isPreferred: effects.isPreferred
       )
     )
   }

@@ -58,6 +58,10 @@ enum HostDifferences {
         let lengths: [Int] = lines.map { $0.prefixLength ?? address.width }
         settings.append(Compared("the prefix length of \(address)", lengths, "Baton's file has the first one"))
         settings.append(Compared("`no_track` of \(address)", lines.map(\.isTracked), "no host tracks it now"))
+        let outcome: String = "Baton's file follows the first host"
+        settings.append(Compared("`label` of \(address)", lines.map(\.label), outcome))
+        settings.append(Compared("`preferred_lft` of \(address)", lines.map(\.isPreferred), outcome))
+        settings.append(Compared("`noprefixroute` of \(address)", lines.map(\.hasPrefixRoute), outcome))
       }
     }
     return settings.filter(\.differs).map {

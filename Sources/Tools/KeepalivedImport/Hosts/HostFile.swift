@@ -92,7 +92,13 @@ struct Instance {
     var isTracked = true
     /// Whether keepalived names it in its advertisements.
     var isAdvertised: Bool = true
+    var hasPrefixRoute: Bool = true
+    var label: String?
+    /// Nil without `preferred_lft`.
+    var isPreferred: Bool?
     let place: FileLine
+
+    var subnet: IPNetwork { IPNetwork(of: address, prefixLength: prefixLength ?? address.width) }
   }
 
   /// The owner of an address outranks everybody and is never lowered.

@@ -43,7 +43,7 @@ extension Instance {
 
   private mutating func readAddresses(_ block: Statement, _ reader: inout BlockReader) {
     for line in block.body {
-      for (position, found) in Address.all(in: line, &reader).enumerated() {
+      for (position, found) in AddressLine.addresses(in: line, &reader).enumerated() {
         var address: Address = found
         address.isAdvertised = position == 0 && block.name == "virtual_ipaddress"
         addresses.append(address)
@@ -103,50 +103,6 @@ extension Instance {
 }
 
 extension Instance.Address {
-  /// Options that a value follows.
-  private static let valued: Set = ["label", "brd", "broadcast", "scope", "preferred_lft"]
-
-  /// The addresses of a line, such as `192.0.2.10/24 dev eth0 label eth0:1`.
-  static func all(in line: Statement, _ reader: inout BlockReader) -> [Self] {
-    guard let first = Self(line.name, line.place) else {
-      reader.add(.mistake, line, "expected an address such as `192.0.2.10/24`, found \(quoted(line.name))")
-      return []
-    }
-    var result = [first]
-    var rest = line.arguments[...]
-    while let word = rest.popFirst() {
-      switch word {
-      case "dev":
-        if rest.isEmpty { reader.add(.mistake, line, "`dev` lacks its interface", "add it, or remove the word") }
-        if let earlier = result.last?.interface { reader.leaveOut(["dev", earlier], of: line) }
-        result[result.count - 1].interface = rest.popFirst()
-      case "no_track": result[result.count - 1].isTracked = false
-      case "label", "brd", "broadcast", "scope", "preferred_lft", "home", "-nodad", "mngtmpaddr", "noprefixroute",
-        "autojoin":
-        if valued.contains(word) { _ = rest.popFirst() }
-        reader.add([Finding(.dropped, at: line.place, word: word, "clients notice nothing of it")])
-      case "peer":
-        reader.add(.decision, line, "Baton has no address with a `peer`", "write a `master` hook that adds it")
-        _ = rest.popFirst()
-      case "use_vmac":
-        reader.add(
-          .decision,
-          line,
-          "in Baton all addresses of a group have a virtual MAC address, or none",
-          "write `virtual-mac: true` and a `virtual-router` into the group"
-        )
-      default:
-        guard let next = Self(word, line.place) else {
-          reader.add(.mistake, line, "keepalived does not know \(quoted(word)) beside an address", "remove it")
-          continue
-        }
-        reader.add(.warning, line, "keepalived takes only the first address of a line; Baton's file has all of them")
-        result.append(next)
-      }
-    }
-    return result
-  }
-
   /// `192.0.2.10`, `192.0.2.10/24` or `192.0.2.10/255.255.255.0`
   init?(_ text: String, _ place: FileLine) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)

@@ -11,12 +11,9 @@ struct RoutingLine {
   private var isV6 = false
   /// The first word that Baton has nothing for.
   private var foreign: String?
-  /// The words that Baton needs no equivalent for.
-  private var dropped: [String] = []
+  private var findings: [Finding] = []
 
-  /// What Baton or the kernel decides. A value follows the first ones.
-  private static let needless: Set = ["scope", "proto", "protocol"]
-  private static let flags: Set = ["no_track", "inet", "lock"]
+  private static let removal: String = "remove it if the hosts have worked without it"
 
   private init(_ line: Statement) {
     self.line = line
@@ -29,16 +26,31 @@ struct RoutingLine {
   private mutating func take(_ word: String, _ names: [String: String]) {
     if let name = names[word] {
       words += [name] + [rest.popFirst()].compactMap(\.self)
-    } else if Self.needless.contains(word) {
-      dropped.append(word)
-      _ = rest.popFirst()
-    } else if word == "inet6" {
-      isV6 = true
-    } else if !Self.flags.contains(word) {
-      foreign = foreign ?? word
-    } else if word != "inet" {
-      dropped.append(word)
+      return
     }
+    switch word {
+    case "protocol":
+      _ = rest.popFirst()
+      note(.warning, word, "Baton sets its own protocol number", "see whether a routing daemon filters by it")
+    case "proto":
+      _ = rest.popFirst()
+      note(.warning, word, "keepalived rejects a line with this word, but Baton's file has it", Self.removal)
+    case "inet", "inet6":
+      isV6 = word == "inet6"
+      guard !rest.isEmpty else { return }
+      note(
+        .warning,
+        word,
+        "keepalived skips the next word and may reject the line, but Baton's file has it",
+        Self.removal
+      )
+    case "no_track": note(.translated, word, "no `interface` probe for that route or rule")
+    default: foreign = foreign ?? word
+    }
+  }
+
+  private mutating func note(_ kind: Finding.Kind, _ word: String, _ text: String, _ advice: String? = nil) {
+    findings.append(Finding(kind, at: line.place, word: word, text, advice: advice))
   }
 
   /// A line such as `src 192.0.2.10 to 10.1.0.0/16 via 192.0.2.1 dev eth0`; nil when Baton has no such route, which is
@@ -53,6 +65,21 @@ struct RoutingLine {
     while let word = route.rest.popFirst() {
       switch word {
       case "to" where destination == nil: destination = route.rest.popFirst()
+      case "via", "gw":
+        if route.rest.first == "inet" || route.rest.first == "inet6" { route.rest.removeFirst() }
+        route.take(word, names)
+      case "mtu" where route.rest.first == "lock":
+        route.rest.removeFirst()
+        route.note(.warning, "lock", "the MTU is not locked, so path MTU discovery can lower it")
+        route.take(word, names)
+      case "scope":
+        let scope: String = route.rest.popFirst() ?? ""
+        let isUsual: Bool = ["global", "universe", "link"].contains(scope)
+        route.note(
+          isUsual ? .dropped : .warning,
+          word,
+          "a route has global scope with a gateway, and link scope without"
+        )
       case "onlink": route.words.append(word)
       case "default" where destination == nil: destination = word
       case _ where destination == nil && (try? IPNetwork(String(word.prefix { $0 != "/" }))) != nil: destination = word
@@ -72,8 +99,14 @@ struct RoutingLine {
       "priority": "priority", "preference": "priority", "order": "priority",
     ]
     var rule = RoutingLine(line)
-    while let word = rule.rest.popFirst() { rule.take(word, names) }
-    let hasNetwork = zip(rule.words, rule.words.dropFirst()).contains { ["from", "to"].contains($0) && $1 != "all" }
+    while let word = rule.rest.popFirst() {
+      if ["from", "to"].contains(word), rule.rest.first == "all" {
+        rule.rest.removeFirst()
+      } else {
+        rule.take(word, names)
+      }
+    }
+    let hasNetwork: Bool = rule.words.contains("from") || rule.words.contains("to")
     return rule.finish(hasNetwork ? [] : ["from", rule.isV6 ? "::/0" : "0.0.0.0/0"], "rule", &reader, VirtualRule.init)
   }
 
@@ -88,10 +121,10 @@ struct RoutingLine {
       reader.add(.decision, line, "Baton has no \(noun) with \(quoted(foreign))", advice)
       return nil
     }
-    let reason: String = "Baton and the kernel decide that for a route or a rule"
-    reader.add(dropped.map { Finding(.dropped, at: line.place, word: $0, reason) })
     do throws(UnreadableText) {
-      return try make((beginning + words).joined(separator: " "))
+      let value: Value = try make((beginning + words).joined(separator: " "))
+      reader.add(findings)
+      return value
     } catch {
       reader.add(.decision, line, error.message, error.suggestion ?? advice)
       return nil

@@ -1,6 +1,6 @@
 // Baton's file as text. It says in a few words where each part comes from, because people go on from there. Keys are
-// spelt as release 0.1.0 knows them (`quorum`, `most-connections`, `by`), so that only the line with `timeout` keeps
-// its nodes from sharing the file.
+// spelt as release 0.1.0 knows them (`quorum`, `most-connections`, `by`), so that only `timeout`, `label` and
+// `preferred` keep its nodes from sharing the file.
 
 import Base
 
@@ -106,9 +106,14 @@ extension ClusterFile.Group {
 extension ClusterFile.Address {
   fileprivate var value: Value {
     let text = "\(address)/\(prefixLength)" + (interface.map { " on " + $0 } ?? "")
-    let keys: [String] = (isTracked ? [] : ["track"]) + (isAdvertised ? [] : ["advertise"])
-    guard !keys.isEmpty else { return .text(text) }
-    return .mapping([Setting("address", .text(text))] + keys.map { Setting($0, .text("false")) })
+    var settings: [Setting] = []
+    if let label { settings.append(Setting("label", .text(label))) }
+    if isPreferred { settings.append(Setting("preferred", .text("true"))) }
+    if !hasPrefixRoute { settings.append(Setting("prefix-route", .text("false"))) }
+    if !isTracked { settings.append(Setting("track", .text("false"))) }
+    if !isAdvertised { settings.append(Setting("advertise", .text("false"))) }
+    guard !settings.isEmpty else { return .text(text) }
+    return .mapping([Setting("address", .text(text))] + settings)
   }
 }
 

@@ -4,7 +4,16 @@ extension KnownWords {
   static let instance: Table = [
     (.translated("the interface of the addresses"), ["interface"]),
     (.translated("`priority`, for each node"), ["priority"]),
-    (.translated("`virtual-addresses`"), ["virtual_ipaddress", "virtual_ipaddress_excluded"]),
+    (
+      .translated(
+        """
+        `virtual-addresses`. A VIP has a short lifetime, which the master renews. Beside another address of its subnet \
+        it is a /32 or /128, and that address decides the route and the IPv4 source. Baton adds a missing route to the \
+        subnet itself, with the highest metric
+        """
+      ),
+      ["virtual_ipaddress", "virtual_ipaddress_excluded"]
+    ),
     (.translated("`nodes`"), ["unicast_peer", "unicast_src_ip", "mcast_src_ip"]),
     (.translated("`heartbeat.timeout`, and `heartbeat.interval` if it is below 0.1"), ["advert_int"]),
     (.translated("`heartbeat.timeout`"), ["down_timer_adverts"]),
@@ -13,7 +22,10 @@ extension KnownWords {
     (.translated("`probes`"), ["track_script", "track_interface", "track_process", "track_file", "vrrp_track_file"]),
     (.translated("`hooks`"), ["notify_master", "notify_backup", "notify_fault", "notify_stop", "notify"]),
     (.translated("`key-file`"), ["authentication", "auth_hmac"]),
-    (.translated("`track: false` of each address"), ["dont_track_primary"]),
+    (
+      .translated("`track: false` of each address, which ignores a lost carrier and a silent link"),
+      ["dont_track_primary"]
+    ),
     (
       .translated("`announce`, if it is not the usual"),
       ["garp_master_repeat", "garp_master_refresh"]
@@ -41,7 +53,7 @@ extension KnownWords {
       ["timer_expired_backup", "thread_timer_expired"]
     ),
     (.dropped("clients reach the addresses in any case"), ["accept"]),
-    (.dropped("no address depends on another one, because each is alone in its network"), ["promote_secondaries"]),
+    (.dropped("removing a VIP takes no other address along"), ["promote_secondaries"]),
     (.dropped("keepalived does nothing with it either"), ["debug"]),
     (.dropped("Baton always notices when a node's own address goes"), ["track_src_ip"]),
     (.dropped("the kernel reports what happens to an interface, so no polling is needed"), ["linkbeat_use_polling"]),
@@ -69,8 +81,17 @@ extension KnownWords {
     (.dropped("heartbeats always go through the host's own interfaces"), ["vmac_xmit_base"]),
     (.dropped("it has the MAC address of the interface below, which neighbours see in Baton anyway"), ["use_ipvlan"]),
     (.decision("heartbeats go through the main routing table", advice: "route the nodes' addresses there"), ["vrf"]),
-    (.translated("`routes`"), ["virtual_routes"]),
-    (.translated("`rules`"), ["virtual_rules"]),
+    (
+      .translated(
+        """
+        `routes`, with Baton's protocol number, and with link scope if they have no gateway. Beside a route of the host \
+        with the same destination and metric, Baton adds only an IPv4 route whose `src` is a VIP; such a default \
+        route has site scope
+        """
+      ),
+      ["virtual_routes"]
+    ),
+    (.translated("`rules`, with Baton's protocol number"), ["virtual_rules"]),
     (bfd, ["track_bfd"]),
     (.translated("`connection-sync`, if there are services"), ["lvs_sync_daemon_interface"]),
   ]

@@ -15,7 +15,7 @@ groups:
     # was: vrrp_instance VI_1 (virtual_router_id 51)
     interface: eth0
     virtual-addresses:
-      - 192.0.2.10/24
+      - { address: 192.0.2.10/24, label: "eth0:1" }
       - 192.0.2.20/32
     # With the 2 that checks add in keepalived while they pass. Here they take it away while they fail.
     priority: { lb1: 103, lb2: 102 }
