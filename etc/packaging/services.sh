@@ -112,7 +112,35 @@ before_removal() {
     baton-helper.service baton-witness-helper.socket baton-witness-helper.service baton-shutdown.service
 }
 
+# search_firewall DIRECTORY PATTERNS: warns of Baton's tables in the matching files and in those that they include. nft looks for a
+# relative path in the main file's directory and in /etc. The caller sets IFS to a newline.
+search_firewall() {
+  for file in $2; do
+    [ -f "$file" ] || continue
+    file=$(readlink -f "$file")
+    case "$visited" in *"<$file>"*) continue ;; esac
+    visited="$visited<$file>"
+    if grep -qsE '^\s*table\s+\w+\s+"?baton[-.]\S*\s+\{' "$file"; then
+      echo "baton: the saved firewall $file has Baton's tables, which can block the VIPs after the next boot or firewall reload;" \
+        "delete the tables baton-* and baton.* from the file" >&2
+    fi
+    includes=$(sed -n 's/^\s*include\s*"\([^"]*\)".*/\1/p' "$file" | sed "\\|^/|!s|.*|$1/&\\n/etc/&|")
+    search_firewall "$1" "$includes"
+  done
+}
+
+# Searches the same files as `baton diagnose` (SavedFirewallCheck.swift). They are the administrator's, and stay as they are.
+warn_of_saved_tables() (
+  IFS='
+'
+  visited=
+  for main in /etc/nftables.conf /etc/sysconfig/nftables.conf /etc/nftables/rules/main.nft /etc/nftables.nft /var/lib/nftables/rules-save; do
+    search_firewall "$(dirname "$main")" "$main"
+  done
+)
+
 after_removal() {
+  warn_of_saved_tables || true
   # A batond that was killed leaves its gate closed, and nobody would reach the addresses on this host any more. A batond
   # that still runs restores its gate.
   if command -v nft >/dev/null; then

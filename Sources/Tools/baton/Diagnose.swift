@@ -78,6 +78,7 @@ struct Diagnose: ParsableCommand {
     } catch {
       diagnosis.take(bundle == nil ? error : error.withoutValues)
     }
+    for problem in SavedFirewallCheck().problems { diagnosis.add(.warning, problem.message, problem.suggestion) }
     Terminal.write(diagnosisText(diagnosis, on: Terminal.canvas))
     if let bundle { try write(diagnosis, client, of: config, to: bundle) }
     if diagnosis.isBad { throw Exit.failed }

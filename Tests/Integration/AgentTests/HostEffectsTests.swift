@@ -2,8 +2,10 @@
 
 import Base
 import Control
+import Glibc
 import Guardian
 import Heartbeats
+import LinuxNetwork
 import NIOEmbedded
 import Settings
 import System
@@ -32,7 +34,9 @@ struct HostEffectsTests {
     host = HostEffects(
       transport: try HeartbeatTransport(settings, try #require(KeyRing([key])), on: stage.loop),
       kernel: kernel,
-      lease: HostLease(settings, services.journal),
+      lease: HostLease(settings, services.journal) { _ throws(LeaseGateError) in
+        throw .unavailable(Errno(code: EPERM))
+      },
       guardian: GuardianLink(channel: own, program: Program(name: "/nowhere/batond", arguments: [])),
       services: services
     )

@@ -29,11 +29,13 @@ extension KernelTests {
         "tcp dport != 70-90 accept", "udp dport 80 accept", "iif lo accept", "iifname d1 accept",
         "ip saddr 10.0.0.2 accept", "ip saddr 127.0.0.0/8 accept", "ip daddr 10.0.0.8/29 accept",
         "limit rate 1/second log", "tcp flags ack accept", "meta pkttype multicast accept", "ip dscp set cs1",
+        "meta protocol ip6 accept", "meta protocol != ip accept", "meta protocol vmap { ip : drop, ip6 : accept }",
       ]
       let open = [
         "ct state new accept", "ct state vmap { new : accept, invalid : drop }", "tcp dport { 22, 80 } accept",
         "tcp dport { 22, 70-80 } accept", "tcp dport != { 22, 443 } accept", "iif d0 accept",
         "ip daddr 10.0.0.4/30 accept", "meta pkttype host accept",
+        "meta protocol ip accept", "meta protocol vmap { ip : accept, ip6 : drop }",
         "ip saddr 192.0.2.0/24 accept", "meta mark 1 accept", "tcp dport 80 limit rate 1/second accept",
         "ip daddr . tcp dport { 10.0.0.5 . 80 } accept",
       ]

@@ -41,6 +41,8 @@ struct OtherGates {
     for (other, shared) in overlaps(with: addresses) where ExclusiveName.holder(of: other) == nil {
       do throws(LeaseGateError) {
         try gate.remove(other)
+        // The next firewall reload may bring it back.
+        known.remove(other)
         journal.warn(
           "removed the tables \(other) from nf_tables: they blocked \(shared.address), "
             + "and their batond is no longer running"

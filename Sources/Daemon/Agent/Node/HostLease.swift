@@ -22,6 +22,8 @@ final class HostLease {
   /// Nil if the gate is off or unavailable, and after the node has left.
   private var gate: LeaseGate?
   private var others: OtherGates?
+  /// Nil if the gate is on, or if nf_tables is unavailable.
+  private var unused: UnusedGates?
   private let journal: JournalService
   private let timePerAddress: Duration
   /// The configured addresses, less the host's own, which the gate must never block.
@@ -47,8 +49,8 @@ final class HostLease {
     _ settings: ClusterSettings,
     _ journal: JournalService,
     timePerAddress: Duration = .microseconds(50),
-    open: ((String) throws(LeaseGateError) -> LeaseGate) = { name throws(LeaseGateError) in
-      try LeaseGate(name: name, sendingPackets: true)
+    open: ((ClusterSettings) throws(LeaseGateError) -> LeaseGate) = { settings throws(LeaseGateError) in
+      try LeaseGate(name: settings.gateName, sendingPackets: settings.isGated)
     }
   ) {
     (self.journal, self.timePerAddress) = (journal, timePerAddress)
@@ -56,16 +58,18 @@ final class HostLease {
     self.renewer = renewer
     guard settings.isGated else {
       (state, gate) = (.off, nil)
+      unused = (try? open(settings)).map { UnusedGates($0, settings) }
       return
     }
     do throws(LeaseGateError) {
-      let gate = try open(settings.gateName)
+      let gate = try open(settings)
       wasLeftBehind = gate.isInstalled
       let addresses: GuardedAddresses = try renewer.install(gate, around: settings.guardedAddresses)
       (state, self.gate, configured) = (.on, gate, addresses)
       others = OtherGates(gate)
     } catch {
       (state, gate) = (.unavailable("\(error)"), nil)
+      unused = (try? open(settings)).map { UnusedGates($0, settings) }
       journal.warn("there is no lease gate: \(error); split brain is possible if both agent and guardian hang")
     }
   }
@@ -139,6 +143,7 @@ final class HostLease {
     // The renewal timeouts are kept, because they belong to the running lease and only `retime` changes them.
     configured.timeouts = timeouts
     others = gate.map(OtherGates.init)
+    unused?.reconfigure(addresses.all)
     return guardAnew(until: until) ?? loss
   }
 
@@ -211,6 +216,7 @@ final class HostLease {
   ///
   /// - Parameter due: By when the next heartbeat must have been sent.
   func look(due: Instant) -> LeaseLoss? {
+    unused?.remove(journal)
     if let gate, gate.isBehind {
       do throws(LeaseGateError) {
         try gate.catchUp(most: portion(until: due), isHeld: held.contains)

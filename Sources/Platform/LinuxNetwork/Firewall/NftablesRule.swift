@@ -100,6 +100,7 @@ struct NftablesRule: PacketFilterRule {
     switch key {
     case NFT_META_L4PROTO.rawValue?: .known([packet.protocolNumber])
     case NFT_META_NFPROTO.rawValue?: .known([packet.protocolFamily])
+    case NFT_META_PROTOCOL.rawValue?: .known(packet.etherType)
     case NFT_META_PKTTYPE.rawValue?: packet.linkType.map { Value.known([$0]) }
     case NFT_META_IIF.rawValue?: index(of: packet.input)
     case NFT_META_OIF.rawValue?: index(of: packet.output)

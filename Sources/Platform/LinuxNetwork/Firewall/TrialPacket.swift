@@ -115,6 +115,9 @@ package struct TrialPacket: Sendable {
   /// `PACKET_HOST`, since it is sent to this host's MAC address; nil for a packet that leaves.
   var linkType: UInt8? { direction == .leaving ? nil : 0 }
 
+  /// `ETH_P_…`, in network order.
+  var etherType: [UInt8] { family == .v4 ? [0x08, 0x00] : [0x86, 0xdd] }
+
   /// `NFPROTO_…`
   var protocolFamily: UInt8 { UInt8(family == .v4 ? NFPROTO_IPV4 : NFPROTO_IPV6) }
 

@@ -31,6 +31,9 @@ extension LeaseGate {
     }
   }
 
+  /// The number that every transaction advances; nil if the kernel does not answer. Never blocks.
+  package func rulesetGeneration() -> UInt32? { state.withLock { $0.socket.generation() } }
+
   /// Returns whether the gate is still as installed, guarding `addresses` and holding `holding`. The lease is not
   /// checked.
   ///
@@ -38,7 +41,7 @@ extension LeaseGate {
   package func isIntact(_ addresses: GuardedAddresses, holding: [VirtualAddress]) throws(LeaseGateError) -> Bool {
     let addresses: GuardedAddresses = withDrain(addresses)
     // The generation is read first, so that a change during the comparison triggers another comparison.
-    let generation = state.withLock { $0.socket.generation() }
+    let generation: UInt32? = rulesetGeneration()
     do throws(LeaseGateError) {
       guard try hasItsMarks() else { return false }
       for table in LeaseGateTable.allCases {
@@ -79,11 +82,16 @@ extension LeaseGate {
   /// The names of all other clusters' gates.
   ///
   /// - Throws: `refused`.
-  package func others() throws(LeaseGateError) -> Set<String> {
+  package func others() throws(LeaseGateError) -> Set<String> { try installedGates().subtracting([changes.name]) }
+
+  /// The names of all gates of which a table is installed.
+  ///
+  /// - Throws: `refused`.
+  package func installedGates() throws(LeaseGateError) -> Set<String> {
     let names = try list(LeaseGateChanges.listTables()) { message in
       message.netfilterAttributes.text(NFTA_TABLE_NAME)
     }
-    return Set(names.filter { $0.hasPrefix(Self.prefix) && $0 != changes.name })
+    return Set(names.filter { $0.hasPrefix(Self.prefix) })
   }
 
   /// Returns the given addresses that the gate named `other` guards too; none if there is no such gate.
@@ -109,7 +117,7 @@ extension LeaseGate {
     return found
   }
 
-  /// Removes the named gate of another cluster whose daemon is gone.
+  /// Removes the named gate, which no daemon may be using.
   ///
   /// - Throws: `refused`.
   package func remove(_ other: String) throws(LeaseGateError) { try remove(LeaseGateChanges(name: other)) }
