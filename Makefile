@@ -278,6 +278,11 @@ test-init: build
 	etc/dev/install-dependencies init
 	Tests/System/Init/run .build/debug "$(CASES)"
 
+## Tries the manual's remedies for ntpd and dnsmasq, which the VIPs' short lifetime disturbs.
+test-lifetime: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/dev/install-dependencies lifetime
+	Tests/System/Lifetime/run $(PROGRAMS) "$(CASES)"
+
 ## Follows real databases' primaries, and counts lost writes. Needs micromamba or MYSQLD=PATH.
 # It uses the guide's recipes, beside vip-manager. RUNS=N repeats each fault. One case needs the last release that prefers
 # the older of two primaries: PREVIOUS=DIRECTORY has its programs. Otherwise a full run builds them, and one with CASES

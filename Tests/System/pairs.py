@@ -23,7 +23,7 @@ key-file: key
 nodes: {{ alpha: {{ address: {addresses[alpha]} }}, beta: {{ address: {addresses[beta]} }} }}
 groups:
   web:
-    virtual-addresses: [{vip}/24 on eth0]
+    virtual-addresses: [{vip}/24 on eth0{more_addresses}]
     priority: {priorities}
     {group}
 """
@@ -74,14 +74,19 @@ class Hosts:
             line = ["ip", "netns", "exec", self.namespace(host), *command]
             return subprocess.Popen(line, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
 
-    def start_baton(self, host: str, programs: pathlib.Path, group: str) -> subprocess.Popen[bytes]:
-        """`group` is one more line of the group's settings."""
+    def start_baton(
+        self, host: str, programs: pathlib.Path, group: str, more_addresses: str = ""
+    ) -> subprocess.Popen[bytes]:
+        """`group` is one more line of the group's settings, and `more_addresses` continues the list of its VIPs."""
         key, file = pathlib.Path(f"/run/{self.name}.key"), self.folder(host) / "baton.yaml"
         if not key.exists():
             subprocess.run([programs / "baton", "keygen", key], check=True, capture_output=True)
         (self.folder(host) / "key").hardlink_to(key)
         priorities = json.dumps(PRIORITIES)
-        file.write_text(BATON.format(host=host, addresses=ADDRESSES, vip=VIP, priorities=priorities, group=group))
+        text = BATON.format(
+            host=host, addresses=ADDRESSES, vip=VIP, more_addresses=more_addresses, priorities=priorities, group=group
+        )
+        file.write_text(text)
         return self.start(host, programs / "batond", "--config", file, "--runtime-directory", self.folder(host))
 
     def start_keepalived(self, host: str, instance: str, blocks: str = "") -> subprocess.Popen[bytes]:
