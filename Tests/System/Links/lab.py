@@ -211,16 +211,18 @@ class Pair(Hosts):
         ip(self.name, *(f"link set {host} type bridge_slave isolated on" for host in ADDRESSES))
 
     def flood(self):
-        """Limits alpha's port to 500 frames a second, and sends it about four times as many."""
+        """Limits alpha's port to 500 frames a second, and sends it four times as many."""
         # A queue that counts bytes would always have room for an ARP reply.
         for queue in ("root handle 1: tbf rate 1mbit burst 1600 limit 1600", "parent 1:1 pfifo limit 50"):
             subprocess.run(["tc", "qdisc", "add", "dev", "alpha", *queue.split()], check=True)
-        self.keep_sending(socket.socket(type=socket.SOCK_DGRAM), bytes(208), (self.vip, DISCARD_PORT), 0.0004)
+        self.keep_sending(socket.socket(type=socket.SOCK_DGRAM), bytes(208), (self.vip, DISCARD_PORT), 0.0005)
 
     def keep_sending(self, sender, data, destination, pause):
         def repeat():
-            while not self.has_ended.wait(pause):
+            due = time.monotonic()
+            while not self.has_ended.wait(due - time.monotonic()):
                 send(sender, data, destination)
+                due += pause
 
         threading.Thread(target=repeat, daemon=True).start()
 
