@@ -85,4 +85,6 @@ enum BlockType: UInt8, CaseIterable {
   case reception = 60
   /// The hooks of the sender's last mastership changed nothing on other hosts.
   case hookless = 61
+  /// Whether the sender gets answers on the link of a VIP.
+  case link = 62
 }

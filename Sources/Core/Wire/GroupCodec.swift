@@ -114,7 +114,7 @@ extension ByteWriter {
     }
   }
 
-  private mutating func write(_ address: IPAddress) {
+  mutating func write(_ address: IPAddress) {
     switch address.family {
     case .v4: write(UInt32(truncatingIfNeeded: address.number))
     case .v6: write(address.number)
@@ -166,7 +166,7 @@ extension ByteReader {
   private mutating func readValue(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .group: return false
-    case .arbiter, .host, .outage: break
+    case .arbiter, .host, .outage, .link: break
     case .failedHooks:
       guard let bits = read(UInt16.self) else { return false }
       record.failedHooks = HookSet(bits: bits)
@@ -294,7 +294,7 @@ extension ByteReader {
     return spans.isEmpty ? nil : AddressSpans(spans: spans)
   }
 
-  private mutating func readAddress(_ family: IPAddress.Family) -> IPAddress? {
+  mutating func readAddress(_ family: IPAddress.Family) -> IPAddress? {
     switch family {
     case .v4: read(UInt32.self).map(IPAddress.init(v4:))
     case .v6: read(UInt128.self).map(IPAddress.init(v6:))

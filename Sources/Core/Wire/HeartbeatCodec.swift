@@ -78,6 +78,7 @@ package struct HeartbeatCodec: Sendable {
     for record in heartbeat.groups { writer.write(record) }
     if let host = heartbeat.host { writer.write(host) }
     for notice in heartbeat.outages { writer.write(notice) }
+    for note in heartbeat.links { writer.write(note) }
     guard let arbiter = heartbeat.arbiter else { return }
     writer.writeBlock(BlockType.arbiter.rawValue) { value in
       value.write(arbiter.cluster)
@@ -171,6 +172,7 @@ package struct HeartbeatCodec: Sendable {
         // It is only for the journal, and must not void the heartbeat.
         if let notice = block.value.readOutage() { heartbeat.outages.append(notice) }
       }
+      if block.type == BlockType.link.rawValue, let note = block.value.readLinkNote() { heartbeat.links.append(note) }
       guard block.type == BlockType.group.rawValue else { continue }
       guard let record = block.value.readGroup() else { return nil }
       heartbeat.groups.append(record)

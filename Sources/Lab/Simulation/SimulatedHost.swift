@@ -56,6 +56,8 @@ final class Agent {
   var isReachable = true
   /// Where it has been told that its own addresses are.
   var ownInterfaces: Set<String> = []
+  /// When the replies to link checks will arrive, by interface.
+  var linkReplies: [String: [Int64]] = [:]
   /// The interfaces of the configuration's virtual addresses: the node hears of no other carrier.
   var interfaces: Set<String> = []
 

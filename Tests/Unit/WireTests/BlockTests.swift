@@ -368,3 +368,20 @@ func `a role reads back, and has the size that is planned for it`(history: RoleE
   #expect(try read(bytes) == [record])
   #expect(record.encodedSize == bytes.count)
 }
+
+@Test func `a link note has the documented bytes, and is skipped if cut short`() {
+  let subject = LinkNote.Subject(group: WireID(rawValue: 7), vip: IPAddress(v4: 9))
+  let note = LinkNote(subject, .silent, hosts: [IPAddress(v6: .max)])
+  let value: [UInt8] = [0, 0, 0, 7, 2, 1, 4, 0, 0, 0, 9, 6] + [UInt8](repeating: 255, count: 16)
+  var writer = ByteWriter(size: 0)
+  writer.write(note)
+  #expect(Array(writer.bytes) == block(62, value))
+  #expect(note.encodedSize == writer.bytes.count)
+  for length in 0...value.count {
+    let found = value.prefix(length).withUnsafeBytes { bytes in
+      var reader = ByteReader(bytes)
+      return reader.readLinkNote()
+    }
+    #expect(found == (length == value.count ? note : nil))
+  }
+}

@@ -20,8 +20,8 @@ extension Group {
 
   /// Records the host's address faults.
   @discardableResult
-  mutating func setFaults(_ all: [VirtualAddress: AddressFault], _ pass: inout Pass) -> RuleResult {
-    guard addresses.availability.setFaults(all, of: settings, &pass) == .changed else { return .settled }
+  mutating func setFaults(_ host: HostFaults, _ pass: inout Pass) -> RuleResult {
+    guard addresses.availability.setFaults(host, of: settings, &pass) == .changed else { return .settled }
     updateAvailability(&pass) { _ in }
     return .changed
   }
@@ -35,7 +35,7 @@ extension Group {
   /// Determines which VIPs this host can serve, for a group that is new or has been reconfigured.
   mutating func survey(_ host: HostFaults, _ pass: inout Pass) {
     updateAvailability(&pass) { $0.setLinks(down: host.downLinks) }
-    setFaults(host.addressFaults, &pass)
+    setFaults(host, &pass)
     election.updateVRRP { [id] in $0.fault = host.routerFaults[id] }
   }
 

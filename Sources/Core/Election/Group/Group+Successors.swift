@@ -53,9 +53,13 @@ extension Group {
   }
 
   /// Whether a failback to this node is known to do no harm. A restart forgets that the provider has failed, so its
-  /// first check is waited for.
+  /// first check is waited for, like that of a link.
   func isFitToReplace(_ master: Int, _ context: Context) -> Bool {
-    addresses.missing == nil && !probes.reprieves.isActive && context.host.providerStages[id] != .untried
+    let unproven: Set<String> = context.unprovenLinks
+    guard unproven.isEmpty || unproven.isDisjoint(with: settings.checkedAddresses.map(\.interface)) else {
+      return false
+    }
+    return addresses.missing == nil && !probes.reprieves.isActive && context.host.providerStages[id] != .untried
       && handicap(of: context.here, beside: master, context) == nil && (probes.stale.isEmpty || !ranksLast(context))
   }
 

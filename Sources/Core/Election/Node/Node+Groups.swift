@@ -22,6 +22,7 @@ extension Node {
       isCutOff: links.reach.isCutOff,
       ownInterfaces: links.reach.interfaces,
       fadingInterfaces: links.fadingInterfaces,
+      unprovenLinks: watches.unproven,
       startupDelay: settings.startupDelay,
       roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
       speakingTime: speakingTime,

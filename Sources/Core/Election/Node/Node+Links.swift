@@ -9,6 +9,11 @@ extension Node {
   mutating func setLink(_ interface: String, isUp: Bool, _ turn: inout Turn) {
     guard isUp != links.hasCarrier(interface) else { return }
     turn.outbox.journal(.linkChanged(interface: interface, isUp: isUp))
+    if let watch = watches.index(of: interface) {
+      watches.all[watch].setCarrier(isUp, at: turn.now)
+      if isUp { watches.unproven.insert(interface) }
+    }
+    defer { passVerdictsOn(&turn) }
     let concerned: [Int] = groups(on: interface)
     let delay: Duration = concerned.isEmpty ? .zero : settings.carrierDelay
     let leaseEnds: Instant = lease.runningEnd ?? turn.now
@@ -29,9 +34,10 @@ extension Node {
   /// Records which VIPs this host cannot have.
   mutating func setAddressFaults(_ faults: [VirtualAddress: AddressFault], _ turn: inout Turn) {
     links.faults.addressFaults = faults
+    let all: HostFaults = links.faults
     let context: Context = context(at: turn.now)
     let changed: [Int] = groups.indices.filter { index in
-      groups[index].withPass(context, &turn.outbox) { $0.setFaults(faults, &$1) } == .changed
+      groups[index].withPass(context, &turn.outbox) { $0.setFaults(all, &$1) } == .changed
     }
     update(changed, &turn)
   }
@@ -67,7 +73,7 @@ extension Node {
     }
   }
 
-  private func groups(on interface: String) -> [Int] {
+  func groups(on interface: String) -> [Int] {
     groups.indices.filter { settings.groups[$0].watchedInterfaces.contains(interface) }
   }
 }

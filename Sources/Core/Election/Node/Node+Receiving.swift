@@ -138,6 +138,7 @@ extension Node {
       }
     }
     if !changed.isEmpty { update(changed, &turn) }
+    for note in heartbeat.links { hear(note, from: session.id, &turn) }
   }
 
   /// Logs a change of a peer's status since `before`, and re-evaluates all groups. Does nothing without a change.

@@ -77,6 +77,8 @@ extension Node {
     removed.forget { [present = settingsIndex.groups] in present[$0] != nil }
     turn.outbox.pings.dismiss { [present = settingsIndex.groups] in present[$0] == nil }
     counters = GroupCounters(&groups, on: settings.here)
+    watches.arrange(for: settings, links, at: turn.now)
+    passVerdictsOn(&turn)
   }
 
   /// Reorders `groups` to match the new settings, and creates the new groups. Leading groups that keep their indices

@@ -96,6 +96,22 @@ extension Node {
     for path in sessions[index].paths.indices { send([], to: index, path: path, &turn) }
   }
 
+  /// Sends link notes to a peer over every path, in as few heartbeats as hold them.
+  mutating func send(notes: [LinkNote], to index: Int, _ turn: inout Turn) {
+    guard !notes.isEmpty, !schedule.isMute else { return }
+    for path in sessions[index].paths.indices {
+      var heartbeat: Heartbeat = heartbeat(to: index, flags: [], at: turn.now)
+      for note in notes {
+        if heartbeat.encodedSize + note.encodedSize > sessions[index].paths[path].size.limit {
+          append(heartbeat, with: [], to: index, path: path, &turn)
+          heartbeat.links = []
+        }
+        heartbeat.links.append(note)
+      }
+      append(heartbeat, with: [], to: index, path: path, &turn)
+    }
+  }
+
   /// Probes whether a peer's paths carry large datagrams, by sending a challenge filled with group records on each path
   /// whose probe is due.
   private mutating func askForSizes(

@@ -14,6 +14,7 @@ extension Node {
       updateAll(&turn) { $1.tellPeers() }
     }
     dropFadedLinks(&turn)
+    askLinks(&turn)
     let due = counters.deadlines.due(by: turn.now)
     if !due.isEmpty { update(due, &turn) }
     askVoters(&turn, using: &generator)

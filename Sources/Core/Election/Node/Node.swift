@@ -31,6 +31,7 @@ package struct Node: Hashable, Codable, Sendable {
   package internal(set) var health = LocalHealth()
   package internal(set) var lease = Lease()
   var links: HostLinks
+  var watches = LinkWatches()
   var host = HostFacts()
   var hooks = HookActivity()
   /// The anycast groups whose real servers all have a verdict.
@@ -122,7 +123,7 @@ package struct Node: Hashable, Codable, Sendable {
     earliest = min(earliest, counters.deadlines.earliest ?? earliest)
     earliest = min(earliest, maintenance.until ?? earliest, health.holdDownUntil ?? earliest)
     earliest = min(earliest, reconciliation.reviewAt ?? earliest, links.nextDeadline ?? earliest)
-    earliest = min(earliest, stopDeadline ?? earliest)
+    earliest = min(earliest, stopDeadline ?? earliest, watches.nextDeadline ?? earliest)
     if lease.isRunning { earliest = min(earliest, lease.quorumEnds ?? earliest, quorumState.askAt ?? earliest) }
     return earliest
   }
@@ -201,8 +202,9 @@ package struct Node: Hashable, Codable, Sendable {
     case .probe(let id, let name, let node, let result): note(result, ofProbe: name, in: id, on: node, &turn)
     case .link(let interface, let isUp): setLink(interface, isUp: isUp, &turn)
     case .reach(let isThere, let interfaces): setReach(isThere, through: interfaces, &turn)
-    case .addressFaults(let addressFaults):
-      setAddressFaults(addressFaults, &turn)
+    case .addressFaults(let faults): setAddressFaults(faults, &turn)
+    case .bypassedLinks(let interfaces): setBypassedLinks(interfaces, &turn)
+    case .linksAnswered(let answers): linksAnswered(answers, &turn)
     case .addressesChanged(let id, let operation, let failure):
       // A nearly expired lease is renewed first, so that the gate does not close right after it opens for the new VIPs.
       if failure == nil { lengthenLease(&turn, using: &generator) }

@@ -44,6 +44,7 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var host: HostRecord?
   /// Outages for the receiver's journal, which the daemon adds where there is room.
   package var outages: [OutageNotice] = []
+  package var links: [LinkNote] = []
 
   package init(
     cluster: UInt64,

@@ -20,8 +20,9 @@ extension Heartbeat {
 
   /// The size of the encoded datagram in bytes.
   package var encodedSize: Int {
-    groups.reduce(Self.emptySize + reservedSize) { $0 + $1.encodedSize }
-      + outages.reduce(0) { $0 + $1.encodedSize }
+    let notes: Int = links.reduce(0) { $0 + $1.encodedSize }
+    return groups.reduce(Self.emptySize + reservedSize) { $0 + $1.encodedSize }
+      + outages.reduce(notes) { $0 + $1.encodedSize }
   }
 
   /// Splits records into parts that each fit into a heartbeat of `limit` bytes. There is always at least one part,

@@ -20,7 +20,7 @@ extension Command.EffectKind {
       case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
         .holdClients, .keepSockets, .refuseClients, .keepRole, .keepHandoverOnly, .keepOwner,
         .retimeGate,
-        .countFrames, .keepSharedFailures:
+        .countFrames, .askLinks, .keepSharedFailures:
         .keep
       case .answer: .answer
       }

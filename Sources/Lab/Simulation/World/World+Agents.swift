@@ -49,6 +49,7 @@ extension World {
     look()
     reportReach(of: host)
     watchLinks(of: settings, on: host)
+    reportBypassedLinks(of: host)
     reportHardwareAddresses(of: host)
     give(.input(.start), to: host)
     pursueClaims(host)

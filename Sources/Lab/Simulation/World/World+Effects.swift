@@ -84,15 +84,13 @@ extension World {
       }
     case .retimeGate(let timing): hosts[host].agent?.gateTiming = timing
     case .countFrames: countFrames(host)
+    case .askLinks(let questions): askLinks(questions, host)
     case .closeGate(let addresses): closeGate(for: addresses, host)
     case .announceRoutes(let group, let addresses, let term, _):
       announceRoutes(to: addresses, of: group, term: term, host)
     case .withdrawRoutes(let addresses): withdrawRoutes(to: addresses, host)
     case .refreshAddresses(let addresses): ask(host, WireID.none, 0, addresses, .refresh)
-    case .obituary(let heartbeat, let peer):
-      guard let agent = hosts[host].agent else { return nil }
-      let route = DirectedPath(from: host, to: position(of: peer, agent.node), path: Int(heartbeat.path))
-      agent.keep(Guardian.Obituary(route: route, heartbeat: heartbeat, isOfNextVersion: hosts[host].isOfNextVersion))
+    case .obituary(let heartbeat, let peer): keepObituary(heartbeat, for: peer, host)
     case .addAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .add)
     case .removeAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .remove)
     case .drainAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .drain)
@@ -125,6 +123,12 @@ extension World {
     case .left: leave(host)
     }
     return nil
+  }
+
+  private func keepObituary(_ heartbeat: Heartbeat, for peer: Int, _ host: Int) {
+    guard let agent = hosts[host].agent else { return }
+    let route = DirectedPath(from: host, to: position(of: peer, agent.node), path: Int(heartbeat.path))
+    agent.keep(Guardian.Obituary(route: route, heartbeat: heartbeat, isOfNextVersion: hosts[host].isOfNextVersion))
   }
 
   /// Writes the state file.
@@ -360,7 +364,7 @@ extension Effect {
   fileprivate var isBookkeeping: Bool {
     switch self {
     case .limit, .allowAddresses, .beat, .notifyHook, .keepOwner, .retimeGate,
-      .countFrames, .keepSharedFailures:
+      .countFrames, .askLinks, .keepSharedFailures:
       true
     default: false
     }

@@ -43,6 +43,8 @@ struct SmallCluster {
   }
 
   var hosts: [Host] = []
+  /// The network of the VIPs, if heartbeats bypass it.
+  var network: BypassedLAN? { didSet { if oldValue == nil { for host in hosts.indices { reportLAN(to: host) } } } }
   private(set) var now = Instant(nanoseconds: 1_000_000_000)
   private var dice = Dice(seed: 1)
   private var inputs: [(host: Int, input: Input)] = []
@@ -124,7 +126,12 @@ struct SmallCluster {
     memory.wasKilled = wasKilled
     let former: Node = hosts[host].node
     hosts[host].node = Node(settings: former.settings, bootID: former.bootID + 100, memory: memory, at: now)
+    reportLAN(to: host)
     tell(host, .start)
+  }
+
+  private mutating func reportLAN(to host: Int) {
+    if network != nil { tell(host, .bypassedLinks(["eth0"])) }
   }
 
   mutating func forgetEffects() { for host in hosts.indices { hosts[host].effects = [] } }
@@ -149,6 +156,8 @@ struct SmallCluster {
   private mutating func perform(_ effect: Effect, on host: Int) {
     hosts[host].effects.append(effect)
     switch effect {
+    case .askLinks(let questions):
+      inputs.append((host, .linksAnswered(questions.compactMap { network?.answer($0, of: host, in: self) })))
     case .countFrames:
       if !hosts[host].isCut, !hosts[host].isDeaf { hosts[host].frames += 1 }
       let elsewhere = hosts[host].hasSecondNetwork ? UInt64(now.nanoseconds) : 0

@@ -22,15 +22,10 @@ struct AddressAvailability: Hashable, Codable, Sendable {
   mutating func setLinks(down: Set<String>) { self.down = down }
 
   /// Stores the host's address faults that concern this group's VIPs, and logs each change.
-  mutating func setFaults(_ all: [VirtualAddress: AddressFault], of settings: GroupSettings, _ pass: inout Pass)
-    -> RuleResult
-  {
-    if all.isEmpty, addressFaults.isEmpty { return .settled }
-    let own: [VirtualAddress] = settings.virtualAddresses.filter { all[$0] != nil || addressFaults[$0] != nil }
-    var new: [VirtualAddress: AddressFault] = [:]
-    for address in own { new[address] = all[address] }
+  mutating func setFaults(_ host: HostFaults, of settings: GroupSettings, _ pass: inout Pass) -> RuleResult {
+    let new: [VirtualAddress: AddressFault] = host.of(settings)
     guard new != addressFaults else { return .settled }
-    for address in own where new[address] != addressFaults[address] {
+    for address in settings.virtualAddresses where new[address] != addressFaults[address] {
       pass.journal(.addressFault(group: settings.name, address, new[address]))
     }
     addressFaults = new
@@ -45,8 +40,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     for address in settings.virtualAddresses {
       if isDown(address.interface), !settings.untracked.contains(address) {
         gaps[address] = .linkDown(interface: address.interface)
-      } else if let fault = addressFaults[address], fault.isFatal || settings.delivery.virtualMAC != nil {
-        // `virtual-mac` needs a macvlan, which the kernel refuses to create on a port of a bridge or bond.
+      } else if let fault = addressFaults[address], fault.isFatal(withVirtualMAC: settings.delivery.virtualMAC != nil) {
         gaps[address] = .addressFault(address, fault)
       }
     }

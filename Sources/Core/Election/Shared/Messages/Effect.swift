@@ -53,6 +53,8 @@ package enum Effect: Hashable, Sendable {
   /// Count the frames that these interfaces have received, and perhaps those from any other host; answered
   /// by `Input.framesCounted`.
   case countFrames(interfaces: Set<String>, andAnywhere: Bool)
+  /// Ask neighbours by ARP or neighbour discovery. Answered by one `Input.linksAnswered`.
+  case askLinks([LinkQuestion])
   /// Replace the group's rules for forwarding to draining nodes; answered by `Input.forwardingChanged` with the same
   /// operation.
   case forward(group: WireID, operation: UInt64, Forwarding)
@@ -126,7 +128,7 @@ extension Effect {
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
       .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
-      .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames:
+      .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames, .askLinks:
       false
     }
   }

@@ -30,6 +30,10 @@ package enum Input: Hashable, Codable, Sendable {
   /// The VIPs that this host cannot serve, each with the cause. The whole list is delivered after every change and
   /// reload.
   case addressFaults([VirtualAddress: AddressFault])
+  /// The interfaces of VIPs that heartbeats can bypass. The whole set is delivered after every change.
+  case bypassedLinks(Set<String>)
+  /// The result of `Effect.askLinks`.
+  case linksAnswered([LinkAnswer])
   /// An effect that adds, removes or drains VIPs has finished.
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
   /// The real MAC addresses of this host, by the `interface` of the VIPs, whenever they have changed or the

@@ -21,6 +21,8 @@ package struct Context: Sendable {
   package var ownInterfaces: Set<String>
   /// The interfaces that have just lost their carrier, which may be back in a moment.
   package var fadingInterfaces: Set<String>
+  /// The interfaces that may yet turn out to be silent.
+  var unprovenLinks: Set<String> = []
   /// The configured `startup-delay`: how long a node only listens after it has started.
   package var startupDelay: Duration
   /// The worst recent round trip to any peer.

@@ -1,4 +1,4 @@
-// Faults of the host's network configuration, which are detected before the agent tries to add a VIP.
+// Faults of the host's network that concern single VIPs.
 
 /// Why a host cannot have a virtual address, or cannot serve it reliably.
 package enum AddressFault: Hashable, Codable, Sendable {
@@ -8,11 +8,17 @@ package enum AddressFault: Hashable, Codable, Sendable {
   case noIPv6
   /// The interface is a port of this bridge or bond, which receives its traffic.
   case port(of: String)
+  /// Nobody answers on the interface, although a peer gets answers on the same network.
+  case silentLink
 
-  /// Whether the host cannot hold the address at all. On a port, IPv4 usually still answers, which is better than no
-  /// master.
-  var isFatal: Bool {
-    if case .port = self { false } else { true }
+  /// Whether the host cannot hold the address at all.
+  func isFatal(withVirtualMAC: Bool) -> Bool {
+    switch self {
+    case .ownAddress, .noIPv6: true
+    // On a port, IPv4 usually still answers, which is better than no master. But the kernel creates no macvlan there.
+    case .port: withVirtualMAC
+    case .silentLink: false
+    }
   }
 }
 
@@ -27,6 +33,7 @@ extension AddressFault: CustomStringConvertible {
     case .port(let master):
       "may be unreachable: the interface is a port of \(master); "
         + "configure the VIP on the interface that has the host's own addresses"
+    case .silentLink: "is unreachable: the link has a carrier but is silent; check the switch port and its VLAN"
     }
   }
 }

@@ -83,7 +83,19 @@ package struct HostFacts: Hashable, Codable, Sendable {
 struct HostFaults: Hashable, Codable, Sendable {
   /// The interfaces without a carrier.
   var downLinks: Set<String> = []
+  var silentLinks: Set<String> = []
   var addressFaults: [VirtualAddress: AddressFault] = [:]
   /// The groups for which this host cannot use VRRP, each with the cause.
   var routerFaults: [WireID: String] = [:]
+
+  /// Returns the faults of a group's VIPs.
+  func of(_ group: GroupSettings) -> [VirtualAddress: AddressFault] {
+    guard !addressFaults.isEmpty || !silentLinks.isEmpty else { return [:] }
+    var faults: [VirtualAddress: AddressFault] = [:]
+    for address in group.checkedAddresses where silentLinks.contains(address.interface) {
+      faults[address] = .silentLink
+    }
+    for address in group.virtualAddresses { faults[address] = addressFaults[address] ?? faults[address] }
+    return faults
+  }
 }
