@@ -273,10 +273,20 @@ test-page: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/dev/install-dependencies page
 	Tests/System/Page/run $(PROGRAMS) "$(CASES)"
 
+## Runs the cases of `measure-links` briefly, and judges no times.
+test-links: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/dev/install-dependencies drill
+	Tests/System/Links/run $(PROGRAMS) "$(CASES)" --short
+
 ## Runs `baton init` beside nginx, HAProxy, dnsmasq and Unbound, and tries each probe that it writes.
 test-init: build
 	etc/dev/install-dependencies init
 	Tests/System/Init/run .build/debug "$(CASES)"
+
+## Compares addresses, routes and rules under keepalived with those of the imported file.
+test-import: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/dev/install-dependencies drill
+	Tests/System/Import/run $(PROGRAMS) "$(CASES)"
 
 ## Tries the manual's remedies for ntpd and dnsmasq, which the VIPs' short lifetime disturbs.
 test-lifetime: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
@@ -327,6 +337,12 @@ measure-balancing: $(if $(PACKAGE),,deb)
 measure-damping: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/dev/install-dependencies drill
 	Tests/System/Damping/run $(PROGRAMS) $(DURATION:%=--seconds %)
+
+## Measures dead and slow switch ports, beside keepalived. Takes eleven minutes.
+# DURATION=SECONDS sets how long moves are counted, and RUNS=N how often each outage is measured.
+measure-links: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/dev/install-dependencies drill
+	Tests/System/Links/run $(PROGRAMS) "$(CASES)" $(DURATION:%=--seconds %) $(RUNS:%=--runs %)
 
 ## Measures five set-ups under keepalived, imported, and from `baton init`. Takes ten minutes.
 measure-setups: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
