@@ -21,6 +21,10 @@ extension ClusterSettings {
     return fnv1a(bytes.bytes)
   }
 
+  /// The names of the groups that need a majority. Equal fingerprints do not imply equal sets, because the fingerprint
+  /// omits a default `safety`.
+  package var quorumGroups: Set<String> { Set(groups.filter { $0.safety == .quorum }.map(\.name)) }
+
   /// A fingerprint as people read and compare it: 16 hexadecimal digits.
   package static func text(ofFingerprint value: UInt64) -> String {
     let digits = String(value, radix: 16)

@@ -30,3 +30,25 @@ extension IPAddress {
     number >> 16 == Self.healthPorts >> 16 ? "health port \(number & 0xffff)" : description
   }
 }
+
+extension ClusterSettings {
+  /// Returns, for each group, the index of its predecessor in `former`: the group of the same name, or else the group
+  /// that had most of its addresses. Nil marks a new group.
+  package func origins(in former: [GroupSettings]) -> [Int?] {
+    let names = Dictionary(zip(former.map { $0.name }, 0...), uniquingKeysWith: min)
+    let same = groups.map { names[$0.name] }
+    guard same.contains(nil) else { return same }
+    // Only the addresses of groups with new names are looked for.
+    let wanted = Set(groups.indices.flatMap { same[$0] == nil ? groups[$0].identifyingAddresses : [] })
+    var owners: [IPAddress: Int] = [:]
+    for index in former.indices {
+      for address in former[index].identifyingAddresses where wanted.contains(address) { owners[address] = index }
+    }
+    return groups.indices.map { index in
+      if let same = same[index] { return same }
+      let all = groups[index].identifyingAddresses.compactMap { owners[$0] }
+      let shares = Dictionary(all.map { ($0, 1) }, uniquingKeysWith: +)
+      return all.max { shares[$0, default: 0] < shares[$1, default: 0] }
+    }
+  }
+}

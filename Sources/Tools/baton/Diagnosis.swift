@@ -147,7 +147,8 @@ struct Diagnosis {
     at path: String,
     showsArguments: Bool = false
   ) {
-    guard own.fingerprint != other.fingerprint else { return add(.good, "\(path) is equivalent") }
+    let hasSameSafety: Bool = own.settings.quorumGroups == other.settings.quorumGroups
+    guard own.fingerprint != other.fingerprint || !hasSameSafety else { return add(.good, "\(path) is equivalent") }
     let lines = { (configuration: NodeConfiguration) -> [String] in
       let lines: [String] = ConfigurationReport(configuration).lines
       return showsArguments ? lines : ProgramArguments.hidden(in: lines, of: configuration)

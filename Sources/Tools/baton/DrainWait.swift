@@ -57,8 +57,7 @@ struct DrainWait {
   }
 
   private func obstacleToReboot(in status: StatusReport) -> String? {
-    status.groups.compactMap(outage).first
-      ?? status.groups.first { $0.needsVote(of: node) }.map { "\($0.name) has no majority without the vote of \(node)" }
+    status.groups.compactMap(outage).first ?? SpareVote(node: node, status: status).obstacle
   }
 
   /// Why a group that the node has left may not be served.
@@ -128,11 +127,14 @@ struct DrainWait {
     var shown: (counts: [Int?], time: Timestamp)?
     var told: Set<String> = []
     var unservedSince: Timestamp?
+    let start: ContinuousClock.Instant = .now
     while true {
+      let waited: Duration = start.duration(to: .now)
       let status: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status(group: group) }
       for loss in losses(in: status) where !isQuiet && told.insert(loss).inserted { Terminal.write(loss + "\n") }
       switch progress(in: status) {
       case .done:
+        guard group != nil || SpareVote(node: node, status: status).isCurrent(within: waited) else { break }
         guard !isQuiet else { return }
         let whole: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status() }
         return Terminal.write(conclusion(in: whole) + "\n")

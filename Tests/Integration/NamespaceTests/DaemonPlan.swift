@@ -17,6 +17,7 @@ struct DaemonPlan: BatonSetup {
   /// Written only when set.
   var realtime = false
   var isGated = true
+  var safety: String?
   /// Off unless a test is about it, so that it hides no other fault.
   var pingsVIP = false
   /// The addresses of each host; nil for those that the lab gave it.
@@ -71,7 +72,7 @@ struct DaemonPlan: BatonSetup {
       node: \(host.name)
       key-file: key
       realtime: \(realtime)
-      gate: \(isGated)
+      gate: \(isGated)\(safety.map { "\nsafety: \($0)" } ?? "")
       heartbeat: { interval: \(interval), port: \(port)\(pingsVIP ? "" : ", ping-vip: false") }
       nodes:
       \(nodes.joined(separator: "\n"))

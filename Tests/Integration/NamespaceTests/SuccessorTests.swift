@@ -69,6 +69,26 @@ extension BatonTests {
       }
     }
 
+    @Test func `every node sees that one has no quorum`() throws {
+      try Cluster.inLab(size: 3) { pair in
+        var plan = DaemonPlan()
+        plan.priorities = [200, 100]
+        for host in pair.hosts {
+          plan.safety = host == pair.beta ? "available" : nil
+          try pair.write(plan, on: host)
+          try pair.start(on: host)
+        }
+        func differing() -> [Int?] {
+          pair.hosts.map { pair.status(of: $0)?.nodes.count { $0.configurationMatches == false } }
+        }
+        try pair.wait(for: "the difference to show") { differing() == [1, 2, 1] }
+        #expect(pair.status(of: pair.alpha)?.configuration == pair.status(of: pair.beta)?.configuration)
+        try pair.write(plan, on: pair.beta)
+        try pair.reload(pair.beta)
+        try pair.wait(for: "the files to agree") { differing() == [0, 0, 0] }
+      }
+    }
+
     private func packageWarnings(_ action: String, _ host: Host, _ pair: Cluster<DaemonPlan>) throws -> String {
       let script = #"PATH=$1:$PATH; . "${2%/Tests/*}/etc/packaging/services.sh"; announce "$4" batond "$3" 2>&1"#
       return try Tool.run(["sh", "-c", script, "sh", BatonTests.programs, #filePath, pair.runtime(of: host), action])

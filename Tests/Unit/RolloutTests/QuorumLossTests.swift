@@ -21,6 +21,12 @@ import Testing
     #expect(try warnings(file(nodes: nodes, group: "safety: available")).isEmpty)
   }
 
+  @Test(arguments: 2...5) func `an arbiter breaks the tie`(nodes: Int) throws {
+    let text = file(nodes: nodes, "safety: quorum\narbiter: { etcd: { endpoints: [\"http://192.0.2.99:2379\"] } }")
+    let warnings = try NodeConfiguration.parse(text: text, fileName: "baton.yaml", hostName: "alpha").warnings
+    #expect(!warnings.contains { $0.message.contains("tolerate the loss") })
+  }
+
   @Test func `a quorum is suggested only where it is allowed`() throws {
     let files = [file(nodes: 4), file(nodes: 4, "gate: off"), file(nodes: 4, group: "drain: 5s")]
     #expect(try files.flatMap(warnings).map { $0.description.contains("`safety: quorum`") } == [true, false, false])

@@ -186,7 +186,7 @@ extension Snapshot {
 
   /// Describes the missing votes and their consequence; empty if none is missing.
   private func missingVotes(in group: GroupStatus) -> [String] {
-    guard let votes = group.votes else { return [] }
+    guard let votes = group.votes else { return group.missingQuorum(in: settings) }
     let names = { (answer: VoteStatus.Answer) in
       votes.others.filter { $0.answer == answer }.map { self.settings.nodes[$0.node].name }
     }

@@ -21,12 +21,13 @@ extension Snapshot {
         paths: []
       )
     }
+    let hasSameSafety: Bool = !node.groups.contains { $0.differsInSafety(from: index) }
     var peer = NodeReport(
       name: name,
       isHere: false,
       state: Self.state(of: session),
       version: session.report.map { "\($0.version)" },
-      configurationMatches: session.report.map { $0.fingerprint == node.fingerprint },
+      configurationMatches: session.report.map { $0.fingerprint == node.fingerprint && hasSameSafety },
       lastHeardMilliseconds: session.lastHeard.map(milliseconds(since:)),
       maintenance: session.report?.flags.contains(.maintenance) ?? false,
       detectionMilliseconds: session.report.map { _ in Double(session.detectionTime.nanoseconds / 100_000) / 10 },

@@ -89,7 +89,8 @@ struct Advice {
       diagnostics.warning(at: last.name.position, advice.problem, advice.remedy)
     }
     let count = settings.nodes.count
-    guard let position = draft.quorumPositions.first, count.isMultiple(of: 2) else { return }
+    // An arbiter breaks the tie.
+    guard settings.arbiter == nil, let position = draft.quorumPositions.first, count.isMultiple(of: 2) else { return }
     diagnostics.warning(
       at: position,
       "\(count) nodes tolerate the loss of \(count / 2 - 1), no more than \(count - 1) nodes do",

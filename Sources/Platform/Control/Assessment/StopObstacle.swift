@@ -11,11 +11,16 @@ package enum StopObstacle: String, LenientWord {
 
   package static var standIn: StopObstacle { .noStandby }
 
-  fileprivate init?(_ group: GroupReport, stopping node: String, losesVIPs: (GroupNodeReport) -> Bool) {
+  fileprivate init?(
+    _ group: GroupReport,
+    stopping node: String,
+    leaving: Set<String>,
+    losesVIPs: (GroupNodeReport) -> Bool
+  ) {
     let successor: GroupNodeReport? = group.successor(afterStopOf: node)
     if group.state == .master, successor == nil {
       self = group.hasUnknownStandbys ? .unknownStandby : .noStandby
-    } else if group.needsVote(of: node) {
+    } else if group.needsVote(of: node, leaving: leaving) {
       self = .noMajority
     } else {
       // This comes last, because `apply` judges it anew by its own file and must still see the other obstacles.
@@ -36,6 +41,11 @@ extension GroupReport {
 }
 
 extension StatusReport {
+  /// The running nodes in maintenance. They still vote, but may have been told that they can be rebooted.
+  package var nodesInMaintenance: Set<String> {
+    Set(nodes.filter { $0.maintenance && ($0.state == .alive || $0.state == .suspect) }.map(\.name))
+  }
+
   /// The report with `safeToStop` and each `stopObstacle`. The daemon adds them, and tools only to an older daemon's.
   package var withStopVerdict: StatusReport { addingStopVerdict { _, _ in unappliedFile == nil } }
 
@@ -44,8 +54,11 @@ extension StatusReport {
   package func addingStopVerdict(losesVIPs: (_ group: String, _ successor: GroupNodeReport) -> Bool) -> StatusReport {
     guard safeToStop == nil else { return self }
     var report: StatusReport = self
+    let leaving: Set<String> = nodesInMaintenance
     for (index, group) in groups.enumerated() {
-      report.groups[index].stopObstacle = StopObstacle(group, stopping: node) { losesVIPs(group.name, $0) }
+      report.groups[index].stopObstacle = StopObstacle(group, stopping: node, leaving: leaving) {
+        losesVIPs(group.name, $0)
+      }
     }
     report.safeToStop = report.groups.allSatisfy { $0.stopObstacle == nil }
     return report

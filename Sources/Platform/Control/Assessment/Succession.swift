@@ -97,9 +97,13 @@ extension GroupReport {
   }
 
   /// Whether the master, or the successor of a master that stops, would have no majority without a node.
-  package func needsVote(of node: String) -> Bool {
+  ///
+  /// - Parameter leaving: Other voters that may stop at any time. The node that would serve still counts its own vote.
+  package func needsVote(of node: String, leaving: Set<String> = []) -> Bool {
     guard let master else { return false }
-    return votes?.hasMajority(for: master == node ? nextMaster?.node : master, without: node) == false
+    let candidate: String? = master == node ? nextMaster?.node : master
+    let absent: Set<String> = leaving.filter { $0 != candidate }
+    return votes?.hasMajority(for: candidate, without: absent.union([node])) == false
   }
 
   /// The forecast, if the failure of one serving node would take VIPs down.

@@ -18,7 +18,7 @@ extension Metrics {
     Definition(
       "baton_peer_configuration_matches",
       .gauge,
-      "Whether the peer's configuration has the same fingerprint.",
+      "Whether the peer's configuration has the same fingerprint and safety.",
       labels: ["peer"]
     ) { $0.peers { peer in peer.configurationMatches.map { .init(peer.name, value: $0) } } },
     Definition("baton_peer_maintenance", .gauge, "Whether the peer is in maintenance.", labels: ["peer"]) {

@@ -102,12 +102,12 @@ package struct VoteReport: Codable, Hashable, Sendable {
 
   private var arbiterVotes: Int { arbiter.map { $0.problem == nil ? majority - 1 : 0 } ?? 0 }
 
-  /// Whether a node would have a majority without another one, among the voters that both it and the reporting node
+  /// Whether a node would have a majority without some others, among the voters that both it and the reporting node
   /// reach.
-  func hasMajority(for candidate: String?, without node: String) -> Bool {
+  func hasMajority(for candidate: String?, without absent: Set<String>) -> Bool {
     let voter: Voter? = others.first { $0.node == candidate }
-    var votes: Int = heard - (others.contains { $0.node == node && !$0.isThere } ? 0 : 1)
-    votes -= heardOnlyHere(not: voter).count { $0 != node }
+    var votes: Int = heard - absent.subtracting(others.filter { !$0.isThere }.map(\.node)).count
+    votes -= heardOnlyHere(not: voter).count { !absent.contains($0) }
     if voter?.lacksArbiter == true { votes -= arbiterVotes }
     return !inForce || votes >= majority
   }

@@ -2,6 +2,7 @@
 
 import Base
 import Control
+import Settings
 
 /// A running node.
 package struct DaemonState: Hashable, Sendable {
@@ -13,6 +14,7 @@ package struct DaemonState: Hashable, Sendable {
     var hasSameConfiguration: Bool
     /// Nil where they are not known.
     var keyIDs: [Int]?
+    var isInMaintenance: Bool = false
   }
 
   /// A group, as this node sees it.
@@ -65,6 +67,12 @@ package struct DaemonState: Hashable, Sendable {
 
   /// The groups that this node has by a manual handover.
   var handedOver: [String] { groups.filter { $0.value.master == node && $0.value.hasManualHandover }.keys.sorted() }
+
+  /// Whether this may be the file in force. The fingerprint alone omits a default `safety`.
+  func mayRun(_ file: ClusterFile) -> Bool {
+    guard file.fingerprint == fingerprint else { return false }
+    return !file.settings.groups.contains { groups[$0.name]?.hasQuorum == ($0.safety != .quorum) }
+  }
 }
 
 extension DaemonState {
@@ -84,7 +92,8 @@ extension DaemonState {
         isAlive: other.state == .alive || other.state == .suspect,
         hasSameConfiguration: other.configurationMatches == true,
         // A heartbeat names only the first ones.
-        keyIDs: other.keyIDs.flatMap { $0.count < NodeReport.mostKeys ? $0 : nil }
+        keyIDs: other.keyIDs.flatMap { $0.count < NodeReport.mostKeys ? $0 : nil },
+        isInMaintenance: other.maintenance
       )
     }
     for group in report.withStopVerdict.groups {

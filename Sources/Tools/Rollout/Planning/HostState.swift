@@ -129,7 +129,7 @@ struct ClusterState: Sendable {
     var inForce: [String: ClusterFile] = [:]
     for host in sorted {
       // The fingerprint leaves out a few settings, so it is the last resort.
-      inForce[host.node] = host.provenFile ?? (proven + stored).first { $0.fingerprint == host.daemon?.fingerprint }
+      inForce[host.node] = host.provenFile ?? (proven + stored).first { host.daemon?.mayRun($0) == true }
     }
     self.inForce = inForce
   }

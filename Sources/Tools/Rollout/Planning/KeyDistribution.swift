@@ -1,5 +1,7 @@
 // Finds the hosts that need the cluster's key. Only `RotationPlanner` replaces a running host's key.
 
+import Base
+
 /// Finds the cluster's key, and the hosts that lack it.
 struct KeyDistribution {
   private let key: StoredKeys
@@ -30,16 +32,34 @@ struct KeyDistribution {
     if let invalid = found.first(where: \.keys.keys.isEmpty) {
       throw RolloutError(.failed, "the key file of \(invalid.node) is invalid", hint: "run `baton check` there")
     }
-    for one in found {
-      if let other = found.first(where: { !$0.keys.isCompatible(with: one.keys) }) {
-        throw RolloutError(
-          .failed,
-          "the key files of \(one.node) and \(other.node) differ so that they would not hear each other",
-          hint: "remove the one that is wrong; `baton apply` then copies the other"
-        )
-      }
+    // The stray file is probably the one that the fewest hosts accept, or else the one that has missed a rotation.
+    let rank = { (own: StoredKeys) -> (Int, UInt8) in
+      (found.count { $0.keys.isCompatible(with: own) }, own.keys[0].id)
     }
-    return found
+    let ranked: [(node: String, keys: StoredKeys)] = found.sorted { rank($0.keys) < rank($1.keys) }
+    guard let stray = ranked.first, let other = ranked.last(where: { !$0.keys.isCompatible(with: stray.keys) }) else {
+      return found
+    }
+    let isAccepted: Bool = other.keys.keys.contains(stray.keys.keys[0])
+    let cause: String = isAccepted ? mismatch(from: other, to: stray) : mismatch(from: stray, to: other)
+    let path: String? = cluster.hosts[stray.node]?.keyFiles.filter { $0.value.file == stray.keys.file }.keys.min()
+    throw RolloutError(
+      .failed,
+      "\(cause), so they would not hear each other",
+      hint: "to keep the key of \(other.node), remove \(path ?? "the key file") on \(stray.node) and run `baton apply`"
+    )
+  }
+
+  /// Why the receiver rejects what the sender signs.
+  private static func mismatch(
+    from sender: (node: String, keys: StoredKeys),
+    to receiver: (node: String, keys: StoredKeys)
+  ) -> String {
+    let id: UInt8 = sender.keys.keys[0].id
+    let known: [UInt8] = receiver.keys.keys.map(\.id)
+    if known.contains(id) { return "key \(id) has different secrets on \(sender.node) and \(receiver.node)" }
+    let names: [String] = known.map { "key \($0)" }
+    return "\(sender.node) sends key \(id), but \(receiver.node) has \(listed(names))"
   }
 
   /// What has to be written before a host can run a file; nil for nothing.

@@ -27,7 +27,7 @@ struct SafetyRules {
   }
 
   /// Whether a default would end a quorum that is in force. A group with a new name may be a renamed one.
-  var dropsQuorum: Bool {
+  private var dropsQuorum: Bool {
     let daemons: [DaemonState] = cluster.running.compactMap(\.daemon)
     return target.settings.groups.contains { (group: GroupSettings) -> Bool in
       guard group.isSafetyDefault, group.safety == .available, group.supports(.quorum) else { return false }

@@ -16,7 +16,11 @@ struct StopCheck {
       if isRollback, Outage(of: name, in: daemons)?.hasEligibleNode == false { continue }
       switch group.stopObstacle {
       case .noStandby: return "no other node can take \(name) from \(step.node)"
-      case .noMajority: return "\(name) has no majority without \(step.node)"
+      case .noMajority:
+        let peers: [String: DaemonState.Peer] = daemons[step.node]?.peers ?? [:]
+        let leaving: [String] = peers.filter { $0.value.isAlive && $0.value.isInMaintenance }.map(\.key)
+        let cause: String = leaving.isEmpty ? "" : " during the maintenance of \(listed(leaving))"
+        return "\(name) has no majority without \(step.node)\(cause)"
       // Waiting would never reveal a foreign VRRP backup.
       case .unknownStandby: continue
       case .missingAddresses, nil:

@@ -20,7 +20,7 @@ struct PlanText {
       "\($0) leaves the cluster and cannot be reached. It must not start again with its old file."
     }
     let rules = SafetyRules(cluster: cluster, target: target)
-    if rules.dropsQuorum { warnings.append("The quorum ends: a network partition will cause split brain.") }
+    warnings += QuorumChange(cluster: cluster, target: target).lines
     if rules.changesMembers {
       warnings += target.names.subtracting(cluster.hosts.keys).sorted().map {
         "\($0) is skipped. With its old file it may not hear the others, and take the VIPs: give it the new one before it starts."
@@ -86,7 +86,7 @@ struct PlanText {
         "\(group.name) comes up with \(group.virtualAddresses.isEmpty ? "no local address" : addresses(group.virtualAddresses))"
       }
     }
-    let before: [String: GroupSettings] = Dictionary(old.groups.map { ($0.name, $0) }) { $1 }
+    let before: [String: GroupSettings] = Self.predecessors(in: old, of: target.settings)
     let kept = Set<VirtualAddress>(target.settings.groups.flatMap(\.virtualAddresses))
     var lines: [String] = []
     for group in old.groups {
@@ -95,6 +95,7 @@ struct PlanText {
     }
     for group in target.settings.groups {
       let former: GroupSettings? = before[group.name]
+      if let former, former.name != group.name { lines.append("\(former.name) is renamed to \(group.name)") }
       let gained: [VirtualAddress] = group.virtualAddresses.filter { former?.virtualAddresses.contains($0) != true }
       if !gained.isEmpty { lines.append("\(group.name) gains \(addresses(gained))") }
       guard let former else { continue }
@@ -114,6 +115,17 @@ struct PlanText {
     return lines
   }
 
+  /// The former settings of each group, by its new name. A group that is split off another has none.
+  private static func predecessors(in old: ClusterSettings, of new: ClusterSettings) -> [String: GroupSettings] {
+    var taken = Set<String>(new.groups.map(\.name))
+    var found: [String: GroupSettings] = [:]
+    for case (let group, let origin?) in zip(new.groups, new.origins(in: old.groups)) {
+      let former: GroupSettings = old.groups[origin]
+      if former.name == group.name || taken.insert(former.name).inserted { found[group.name] = former }
+    }
+    return found
+  }
+
   private func nodes(that action: Step.Action) -> Set<String> {
     Set(rounds.flatMap(\.steps).filter { $0.action == action }.map(\.node))
   }
@@ -126,22 +138,22 @@ struct PlanText {
     from former: GroupSettings,
     in old: ClusterSettings
   ) -> String? {
-    guard let master = cluster.master(of: group.name) else { return nil }
+    guard let master = cluster.master(of: former.name) else { return nil }
     let actions: [Step] = rounds.flatMap(\.steps)
     let starting: Set<String> = nodes(that: .start)
     let ranking: [String] = Self.ranking(group, new).filter {
-      starting.contains($0) || cluster.hosts[$0]?.daemon.map { $0.groups[group.name]?.isEligible != false } == true
+      starting.contains($0) || cluster.hosts[$0]?.daemon.map { $0.groups[former.name]?.isEligible != false } == true
     }
     // The daemon's ranks also reflect probes and interfaces, but hold only while the plan keeps the other nodes' order.
     let isSameOrder: Bool =
       Self.ranking(group, new).filter { $0 != master } == Self.ranking(former, old).filter { $0 != master }
-    let standby: String? = cluster.hosts[master]?.daemon?.groups[group.name]?.standbys.first
+    let standby: String? = cluster.hosts[master]?.daemon?.groups[former.name]?.standbys.first
     let successor: String =
       (isSameOrder && starting.isEmpty ? standby : nil) ?? ranking.first { $0 != master } ?? "no node"
     guard Self.ranking(group, new).contains(master) else {
       return "\(group.name) moves from \(master) to \(successor): \(master) no longer serves it"
     }
-    let isHandedOver: Bool = group.preempt && cluster.hosts[master]?.daemon?.handedOver.contains(group.name) == true
+    let isHandedOver: Bool = group.preempt && cluster.hosts[master]?.daemon?.handedOver.contains(former.name) == true
     let staysHandedOver: Bool = isHandedOver && Self.priorities(group, new) == Self.priorities(former, old)
     if isHandedOver, !staysHandedOver, let best = ranking.first, best != master {
       return "\(group.name) moves from \(master) to \(best): other priorities end the manual handover"

@@ -162,26 +162,6 @@ struct Assignment {
 }
 
 extension ClusterSettings {
-  /// Returns, for each group, the index of its predecessor in `former`: the group of the same name, or else the group
-  /// that had most of its addresses. Nil marks a new group.
-  func origins(in former: [GroupSettings]) -> [Int?] {
-    let names = Dictionary(zip(former.map { $0.name }, 0...), uniquingKeysWith: min)
-    let same = groups.map { names[$0.name] }
-    guard same.contains(nil) else { return same }
-    // Only the addresses of groups with new names are looked for.
-    let wanted = Set(groups.indices.flatMap { same[$0] == nil ? groups[$0].identifyingAddresses : [] })
-    var owners: [IPAddress: Int] = [:]
-    for index in former.indices {
-      for address in former[index].identifyingAddresses where wanted.contains(address) { owners[address] = index }
-    }
-    return groups.indices.map { index in
-      if let same = same[index] { return same }
-      let all = groups[index].identifyingAddresses.compactMap { owners[$0] }
-      let shares = Dictionary(all.map { ($0, 1) }, uniquingKeysWith: +)
-      return all.max { shares[$0, default: 0] < shares[$1, default: 0] }
-    }
-  }
-
   /// The new ids of the former groups. A removed group takes the id of the first new group that continues it.
   func names(of former: [GroupSettings], origins: [Int?]) -> [WireID] {
     var ids = former.map { WireID(name: $0.name) }
