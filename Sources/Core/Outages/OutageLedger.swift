@@ -120,6 +120,7 @@ package struct OutageLedger {
       standings[group]?.outage = nil
       standings[group]?.wasCutOff = true
     case .heartbeatsBlocked(let group, let master): standings[group] = Standing(holder: .node(master))
+    case .unknownHolder(let group, let mac): standings[group] = Standing(holder: .node(mac.description))
     case .vacant(let group, let span):
       standings[group, default: Standing()].begin(at: now - span, Self.vacancy)
     case .vipUnanswered(let group, let master, let span):

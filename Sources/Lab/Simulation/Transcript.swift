@@ -116,6 +116,7 @@ package func text(of event: Event) -> String {
   case .vacant(let group, _): "\(group): no node holds it"
   case .rivalSeen(let group, let node): "\(group): \(node) is master too"
   case .heartbeatsBlocked(let group, let node): "\(group): \(node) is not heard, and answers pings"
+  case .unknownHolder(let group, let mac): "\(group): the unknown host \(mac) answers pings"
   case .vipUnanswered(let group, let node, _): "\(group): \(node) answers pings no more"
   case .termRefused(let group, let node, let term): "\(group): refuses term \(term) of \(node)"
   case .addressRepaired(let group, let address): "\(group): puts \(address) back"

@@ -32,6 +32,7 @@ struct Handover: ParsableCommand {
     help:
       """
       Move even to a node whose provider fails, or whose hooks cannot run. \
+      On a node that has heard no peer since its start, take a VIP that another host answers for. \
       In a group that follows a primary, declare the database on NODE, or on \
       this node, the true one: writes that only another primary has are lost to clients.
       """
@@ -45,15 +46,7 @@ struct Handover: ParsableCommand {
 
   func run() throws {
     SessionWarning.give(before: .handover(group: group, to: node), daemon)
-    let report: HandoverReport = try daemon.ask { (client) throws(ControlError) in
-      let report = try client.handover(group: group, to: node, force: force)
-      if json {
-        try printJSON(report, pretty: true)
-      } else {
-        Terminal.write(handoverText(report))
-      }
-      return report
-    }
+    let report: HandoverReport = try request()
     if let status = try? daemon.client.status(), let warning = Self.warning(after: report, in: status) {
       Terminal.complain(
         warning,
@@ -67,6 +60,30 @@ struct Handover: ParsableCommand {
     } else if !json {
       drain.show(daemon)
     }
+  }
+
+  /// Asks for the handover, and prints its result. A refusal is followed by what keeps the group down, if it is.
+  private func request() throws -> HandoverReport {
+    var advice: [String] = []
+    defer { Terminal.complain(advice) }
+    return try daemon.ask { (client) throws(ControlError) -> HandoverReport in
+      do throws(ControlError) {
+        let report = try client.handover(group: group, to: node, force: force)
+        if json {
+          try printJSON(report, pretty: true)
+        } else {
+          Terminal.write(handoverText(report))
+        }
+        return report
+      } catch {
+        if case .refused = error, let status = try? client.status() { advice = Self.obstacles(of: group, in: status) }
+        throw error
+      }
+    }
+  }
+
+  static func obstacles(of group: String, in status: StatusReport) -> [String] {
+    status.groups.filter { $0.name == group }.obstacleLines
   }
 
   /// A node stays eligible while a probe with a `weight` fails, so the daemon does not refuse to move there.

@@ -16,7 +16,7 @@ struct PingExchangeTests {
   private let other = HardwareAddress(virtualRouter: 2, .v4)
   private let virtual = HardwareAddress(virtualRouter: 3, .v4)
 
-  private func asked() -> PingExchange {
+  private func asked(acceptingStrangers: Bool = false, routers: [IPAddress] = []) -> PingExchange {
     var exchange = PingExchange(peers: [Self.peer: "beta"])
     let port = PingExchange.Port(index: 2, hardwareAddress: .zero, addresses: [IPAddress(v4: 0x0a00_0001)])
     let question = PingExchange.Question(
@@ -26,10 +26,12 @@ struct PingExchangeTests {
       port: port,
       askedAt: now,
       echoSince: now,
-      roundTrip: .zero
+      roundTrip: .zero,
+      acceptsStrangers: acceptingStrangers,
+      routers: routers
     )
     let steps: [PingExchange.Step] = exchange.ask(question)
-    #expect(steps.count == 1)
+    #expect(steps.count == 1 + routers.count)
     return exchange
   }
 
@@ -61,6 +63,19 @@ struct PingExchangeTests {
     var steps: [PingExchange.Step] = exchange.take(.resolved(.init(vip, at: other)), on: 2, at: now)
     steps += exchange.take(.resolved(.init(Self.peer, at: HardwareAddress(virtualRouter: 9, .v4))), on: 2, at: now)
     #expect(answers(in: steps).isEmpty)
+  }
+
+  @Test(arguments: [true, false])
+  func `a stranger's echo counts on request, unless it turns out to be the router`(isRouter: Bool) throws {
+    let router = IPAddress(v4: 0x0a00_00fe)
+    var exchange = asked(acceptingStrangers: true, routers: [router])
+    let steps = exchange.take(.resolved(.init(vip, at: other)), on: 2, at: now)
+    #expect(answers(in: steps).isEmpty)
+    let mac = isRouter ? other : HardwareAddress(virtualRouter: 9, .v4)
+    _ = exchange.take(.resolved(.init(router, at: mac)), on: 2, at: now)
+    let last = exchange.take(.echoed(.init(vip, at: other), token: try token(in: steps.reversed())), on: 2, at: now)
+    let answer = VIPAnswer(.echoed, on: "eth0", askedAt: now, by: nil, stranger: other)
+    #expect(answers(in: last) == (isRouter ? [] : [answer]))
   }
 
   @Test func `the virtual MAC address counts, with the right token and once`() throws {

@@ -24,7 +24,8 @@ struct VIPPingTests {
   private func run(
     for milliseconds: Int,
     answering kinds: [VIPAnswer.Kind],
-    on interfaces: [String] = ["eth0"]
+    on interfaces: [String] = ["eth0"],
+    from stranger: HardwareAddress? = nil
   ) -> (pings: Int, takeover: Int?) {
     var pings: Int = 0
     for time in 0..<milliseconds {
@@ -34,7 +35,12 @@ struct VIPPingTests {
         pings += 1
         for interface in interfaces {
           stage.driver.handle(
-            kinds.map { .vipAnswered(group: group, VIPAnswer($0, on: interface, askedAt: askedAt, by: "beta")) }
+            kinds.map {
+              .vipAnswered(
+                group: group,
+                VIPAnswer($0, on: interface, askedAt: askedAt, by: stranger == nil ? "beta" : nil, stranger: stranger)
+              )
+            }
           )
         }
       }
@@ -51,15 +57,37 @@ struct VIPPingTests {
     #expect(stage.driver.status.groups[0].unheardMasters == [1])
   }
 
-  @Test(arguments: [([], 80...185), ([.resolved], 1400...1505)] as [([VIPAnswer.Kind], ClosedRange<Int>)])
-  func `it is taken after a detection time of silence, or of ARP alone once the last echo may be 2 s old`(
+  @Test(arguments: [([], 2250...2370), ([.resolved], 3570...3690)] as [([VIPAnswer.Kind], ClosedRange<Int>)])
+  func `it is taken once an unheard cluster could have failed over, and later if ARP is still answered`(
     kinds: [VIPAnswer.Kind],
     span: ClosedRange<Int>
   ) {
     #expect(start())
     #expect(run(for: 1000, answering: [.resolved, .echoed]).takeover == nil)
-    #expect(run(for: 3000, answering: kinds).takeover.map { span.contains($0) } == true)
+    #expect(run(for: 5000, answering: kinds).takeover.map { span.contains($0) } == true)
     #expect(stage.driver.status.groups[0].unheardMasters.isEmpty)
+  }
+
+  @Test func `an unknown host keeps the VIP across a gap and a reload, until its answers stop`() {
+    let mac = HardwareAddress(virtualRouter: 9, .v4)
+    #expect(start())
+    #expect(run(for: 1000, answering: [.echoed], from: mac).takeover == nil)
+    var settings = stage.driver.settings
+    settings.groups[0].preempt = false
+    stage.driver.handle(.reconfigure(settings))
+    #expect(run(for: 1500, answering: []).takeover == nil)
+    #expect(run(for: 2000, answering: [.echoed], from: mac).takeover == nil)
+    #expect(stage.driver.status.groups[0].unknownHolder == mac)
+    #expect(stage.driver.status.groups[0].unheardMasters.isEmpty)
+    #expect(run(for: 3000, answering: []).takeover != nil)
+  }
+
+  @Test(arguments: [true, false], [nil, HardwareAddress(virtualRouter: 9, .v4)])
+  func `only a forced handover takes a VIP that answers`(isForced: Bool, mac: HardwareAddress?) {
+    #expect(start())
+    #expect(run(for: 1000, answering: [.echoed], from: mac).takeover == nil)
+    stage.driver.handle(.handover(request: 1, group: DriverStage.group, to: nil, isForced: isForced))
+    #expect((run(for: 500, answering: [.echoed], from: mac).takeover != nil) == isForced)
   }
 
   @Test func `an answer to ARP alone delays nothing`() {

@@ -61,7 +61,8 @@ private func event(after event: Event) -> Event? {
   case .primary(_, .conflict): .primary(group: "web", .promoted)
   case .primary(_, .promoted): .primary(group: "web", .forced)
   case .primary: .heartbeatsBlocked(group: "web", node: "beta")
-  case .heartbeatsBlocked: .vipUnanswered(group: "web", node: "beta", for: .seconds(2))
+  case .heartbeatsBlocked: .unknownHolder(group: "web", .zero)
+  case .unknownHolder: .vipUnanswered(group: "web", node: "beta", for: .seconds(2))
   case .vipUnanswered: .termRefused(group: "web", node: "beta", term: .max)
   case .termRefused:
     .addressRepaired(group: "web", virtual)

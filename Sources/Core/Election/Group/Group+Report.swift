@@ -108,6 +108,7 @@ extension Group {
       }
     var unheard: [Int] = []
     if case .native(let native) = election { unheard = native.unheardMasters(settings, peers, context) }
+    let isVacant: Bool = master == nil && router == nil && unheard.isEmpty && election.unknownHolder == nil
     return GroupStatus(
       settings: settings,
       state: publicState,
@@ -121,8 +122,10 @@ extension Group {
       since: since,
       gaps: addresses.availability.shortage(settings, context) == nil ? addresses.availability.reasons(settings) : [],
       hindrance: publicState == .backup ? ineligibility(context) : nil,
+      obstacles: isVacant ? obstacles(context) : [],
       claims: state.holding?.conflicts.list(settings.delivery.announcement, at: context.now) ?? [],
       unheardMasters: unheard,
+      unknownHolder: election.unknownHolder,
       missing: master.map { missingAddresses(of: $0, context) } ?? [:],
       unserved: master.flatMap { missingAddresses(on: $0, context) }?.named ?? AddressSpans(),
       heldFailbacks: master == nil && router == nil ? [] : heldFailbacks(from: master, context),

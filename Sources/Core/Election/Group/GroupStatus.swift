@@ -27,10 +27,14 @@ package struct GroupStatus: Sendable {
   package let gaps: [Ineligibility]
   /// Why this backup would not take over. Nil if it would, or if the node is not a backup.
   package let hindrance: Ineligibility?
+  /// What keeps this node from taking the group. Empty while a host is known to serve it.
+  package let obstacles: [Obstacle]
   /// Hosts outside the cluster that answer for an address of the group.
   package let claims: [AddressConflict]
   /// The indices of the unheard nodes, one of which is serving the VIPs. Empty if no unheard master is known.
   package let unheardMasters: [Int]
+  /// The MAC address of the unknown host to which this node leaves the VIPs, since it has heard no peer yet.
+  package let unknownHolder: HardwareAddress?
   /// The master's VIPs that other nodes' configurations lack, by node index.
   package let missing: [Int: MissingAddresses]
   /// The VIPs of this node's configuration that the master's lacks, so that no node serves them.

@@ -39,6 +39,7 @@ extension Node {
       quorum: quorum,
       pingsVIP: settings.pingsVIP && settings.isGated,
       suspects: suspects,
+      hasHeardPeer: hasHeardPeer,
       isHurried: shutdown.isHurried,
       hardwareAddresses: links.hardwareAddresses,
       routedFamilies: links.routedFamilies,

@@ -18,8 +18,11 @@ extension Node {
       turn.outbox.effects.append(.answer(request: request, .refused(refusal)))
       return
     }
-    if isForced { return update(id, &turn) { $0.forcedHandover(id: request, to: node, &$1) } }
-    update(id, &turn) { $0.operatorHandover(id: request, to: node, &$1) }
+    update(id, &turn) { group, pass in
+      if group.takeAnsweringVIPs(id: request, to: node, isForced: isForced, &pass) { return }
+      if isForced { return group.forcedHandover(id: request, to: node, &pass) }
+      group.operatorHandover(id: request, to: node, &pass)
+    }
   }
 
   mutating func setMaintenance(_ on: Bool, until: Instant?, _ turn: inout Turn) {

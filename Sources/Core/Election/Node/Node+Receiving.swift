@@ -145,6 +145,7 @@ extension Node {
   mutating func noteStatus(of index: Int, since before: PeerStatus, _ turn: inout Turn) {
     let status = PeerStatus(sessions[index])
     guard status != before else { return }
+    if status.isAlive { hasHeardPeer = true }
     let node = sessions[index].node
     if status.isAlive, !before.isAlive { turn.outbox.journal(.peerAlive(node: name(of: sessions[index]))) }
     if before.isAlive, status.death == .shutdownNotice {

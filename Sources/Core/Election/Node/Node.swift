@@ -23,6 +23,8 @@ package struct Node: Hashable, Codable, Sendable {
   package let bootID: UInt64
   /// The sessions with the peers, in the order of `ClusterSettings.peers`.
   package internal(set) var sessions: [PeerSession]
+  /// Whether any peer has been heard since the start, even one that a reload has removed since.
+  package internal(set) var hasHeardPeer: Bool = false
   /// The groups, in the order of the configuration.
   package internal(set) var groups: [Group]
   var counters: GroupCounters

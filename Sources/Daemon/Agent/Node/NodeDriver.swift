@@ -88,6 +88,7 @@ final class NodeDriver: HeartbeatReceiver {
   /// When the lease ends; nil when nothing is held.
   var leaseEnds: Instant? { node.lease.isRunning ? node.lease.ends : nil }
   var peers: [PeerSession] { ask { $0.sessions } }
+  var hasHeardPeer: Bool { node.hasHeardPeer }
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
   func isUnreached(in group: String) -> Bool { ask { $0.isUnreached(in: group) } }
   /// Whether this node holds the group's VIPs.

@@ -36,6 +36,9 @@ struct PingExchange {
     let echoSince: Instant
     /// How long an echo usually takes.
     let roundTrip: Duration
+    /// Whether an echo from an unknown MAC address counts, unless that belongs to one of the `routers`.
+    var acceptsStrangers: Bool = false
+    var routers: [IPAddress] = []
   }
 
   /// An action for the caller: send a frame, or report an answer to the node.
@@ -62,6 +65,8 @@ struct PingExchange {
   /// The echo requests that are under way, by their tokens.
   private var requests: [UInt64: (neighbour: Neighbour, address: IPAddress, sentAt: Instant)] = [:]
   private var nodes: [Neighbour: String] = [:]
+  /// When each default router was last asked for its MAC address, and its latest answer.
+  private var routers: [AddressOnLink: (askedAt: Instant, hardwareAddress: HardwareAddress?)] = [:]
   /// When the nodes' addresses were last asked for on each interface.
   private var lastProbes: [Int32: Instant] = [:]
   private let probeToken: UInt64 = .random(in: .min ... .max)
@@ -73,6 +78,7 @@ struct PingExchange {
   private static let mostStrangers: Int = 4
   private static let mostNodes: Int = 1024
   private static let probeSpacing: Duration = .milliseconds(4)
+  private static let routerSpacing: Duration = .milliseconds(100)
 
   init(peers: [IPAddress: String]) { self.peers = peers }
 
@@ -85,7 +91,30 @@ struct PingExchange {
     let target: IPAddress = question.address.address
     guard let source = question.port.source(for: target) else { return [] }
     unresolved[AddressOnLink(interface: question.port.index, address: target)] = (question, [])
-    return [.send(PingFrame.resolution(of: target, from: source), interface: question.port.index)]
+    let first: [Step] = question.routers.compactMap { askRouter($0, on: question.port, at: question.askedAt) }
+    return first + [.send(PingFrame.resolution(of: target, from: source), interface: question.port.index)]
+  }
+
+  /// Resolves a router ahead of the VIP, so that its MAC address is known by the time that it answers for the VIP.
+  private mutating func askRouter(_ router: IPAddress, on port: Port, at now: Instant) -> Step? {
+    let place = AddressOnLink(interface: port.index, address: router)
+    let known: HardwareAddress? = routers[place]?.hardwareAddress
+    let spacing: Duration = known == nil ? Self.routerSpacing : Self.lifetime
+    if let last = routers[place]?.askedAt, now - last < spacing { return nil }
+    guard let source = port.source(for: router) else { return nil }
+    routers[place] = (now, known)
+    return .send(PingFrame.resolution(of: router, from: source), interface: port.index)
+  }
+
+  private func isKnown(_ neighbour: Neighbour, to question: Question) -> Bool {
+    nodes[neighbour] != nil || neighbour.hardwareAddress == question.virtualMAC
+  }
+
+  private func acceptsStranger(_ neighbour: Neighbour, for question: Question) -> Bool {
+    guard question.acceptsStrangers else { return false }
+    return question.routers.allSatisfy {
+      routers[AddressOnLink(interface: neighbour.interface, address: $0)]?.hardwareAddress != neighbour.hardwareAddress
+    }
   }
 
   /// Handles an ARP, neighbour or echo reply that arrived on an interface.
@@ -98,26 +127,32 @@ struct PingExchange {
       guard let (neighbour, address, sentAt) = requests[token], address == station.address else { return [] }
       requests[token] = nil
       let answered: [Question] = echoes[neighbour]?.hearEcho(of: address, sentAt: sentAt) ?? []
-      return answered.map { report(.echoed, $0, nodes[neighbour]) }
+      return answered.flatMap { report(.echoed, $0, from: neighbour) }
     }
   }
 
   private mutating func resolve(_ station: PingFrame.Station, on interface: Int32, at now: Instant) -> [Step] {
     let place = AddressOnLink(interface: interface, address: station.address)
+    routers[place]?.hardwareAddress = station.hardwareAddress
     guard let (question, strangers) = unresolved[place] else { return [] }
     let neighbour = Neighbour(interface: interface, hardwareAddress: station.hardwareAddress)
-    let node: String? = nodes[neighbour]
-    guard node != nil || station.hardwareAddress == question.virtualMAC else {
+    guard isKnown(neighbour, to: question) else {
       guard strangers.count < Self.mostStrangers, !strangers.contains(station.hardwareAddress) else { return [] }
       unresolved[place] = (question, strangers + [station.hardwareAddress])
-      return inquire(about: station.hardwareAddress, on: question.port, at: now)
+      let inquiry: [Step] = inquire(about: station.hardwareAddress, on: question.port, at: now)
+      guard acceptsStranger(neighbour, for: question) else { return inquiry }
+      return inquiry + askForEcho(question, of: neighbour, at: now)
     }
     unresolved[place] = nil
+    return askForEcho(question, of: neighbour, at: now)
+  }
+
+  private mutating func askForEcho(_ question: Question, of neighbour: Neighbour, at now: Instant) -> [Step] {
     switch echoes[neighbour, default: SharedEchoes()].ask(question, at: now) {
-    case .answered: return [report(.resolved, question, node), report(.echoed, question, node)]
+    case .answered: return report(.resolved, question, from: neighbour) + report(.echoed, question, from: neighbour)
     case .send(let addresses):
       let frames: [Step] = addresses.compactMap { requestEcho(of: $0, at: neighbour, on: question.port, at: now) }
-      return frames + [report(.resolved, question, node)]
+      return frames + report(.resolved, question, from: neighbour)
     }
   }
 
@@ -155,8 +190,17 @@ struct PingExchange {
     return waiting.flatMap { resolve(.init($0.address, at: station.hardwareAddress), on: interface, at: now) }
   }
 
-  private func report(_ kind: VIPAnswer.Kind, _ question: Question, _ node: String?) -> Step {
-    .report(question.group, VIPAnswer(kind, on: question.address.interface, askedAt: question.askedAt, by: node))
+  private func report(_ kind: VIPAnswer.Kind, _ question: Question, from neighbour: Neighbour) -> [Step] {
+    let stranger: HardwareAddress? = isKnown(neighbour, to: question) ? nil : neighbour.hardwareAddress
+    guard stranger == nil || kind == .echoed && acceptsStranger(neighbour, for: question) else { return [] }
+    let answer = VIPAnswer(
+      kind,
+      on: question.address.interface,
+      askedAt: question.askedAt,
+      by: nodes[neighbour],
+      stranger: stranger
+    )
+    return [.report(question.group, answer)]
   }
 
   /// Discards the pings that have timed out.

@@ -25,6 +25,7 @@ final class VIPPinger: HostService {
   private var session: Session?
   private var warnedAt: Instant?
   private var sources = PingSources()
+  private let routers = DefaultRouters()
   /// The names of the interfaces that are not up.
   private var down: Set<String> = []
 
@@ -45,6 +46,7 @@ final class VIPPinger: HostService {
 
   func start(on host: OpenedHost, for driver: NodeDriver) {
     (exchange, targets) = (Self.exchange(driver.settings), SurveyTargets(driver.settings))
+    routers.start(driver.settings)
     take(Self.ports(host.links, host.addresses), down: Self.down(host.links), driver.settings)
   }
 
@@ -111,6 +113,7 @@ final class VIPPinger: HostService {
     let new: PingExchange = Self.exchange(settings)
     if new.peers != exchange.peers { exchange = new }
     targets = SurveyTargets(settings)
+    routers.configure(settings)
     survey.hurry()
     reviewSources(settings)
   }
@@ -134,6 +137,8 @@ final class VIPPinger: HostService {
     for driver: NodeDriver
   ) {
     let roundTrip: Duration = driver.peers.flatMap(\.paths).compactMap(\.roundTrip).max() ?? .zero
+    let acceptsStrangers: Bool = !driver.hasHeardPeer
+    if acceptsStrangers { routers.refresh(on: driver.eventLoop) }
     for address in addresses {
       guard let port = ports[address.interface], !port.addresses.isEmpty, open(for: driver) else { continue }
       let virtualMAC: HardwareAddress? = driver.settings(of: group)?.delivery.virtualMAC?.address(
@@ -146,7 +151,9 @@ final class VIPPinger: HostService {
         port: port,
         askedAt: askedAt,
         echoSince: echoSince,
-        roundTrip: roundTrip
+        roundTrip: roundTrip,
+        acceptsStrangers: acceptsStrangers,
+        routers: acceptsStrangers ? routers.excluded(for: address.address, on: port.index) : []
       )
       _ = perform(exchange.ask(question))
     }

@@ -52,6 +52,8 @@ extension Snapshot {
     report.warnings += distantVoters(of: group)
     let checked: [LinkReport] = links(of: group)
     report.links = checked
+    report.unknownHolder = group.unknownHolder?.description
+    report.obstacles = obstacles(of: group)
     report.warnings += checked.filter { $0.state == .silent }.map { $0.silence(on: settings.node.name) }
     report.healthPort = healthPorts[WireID(name: name)]
     if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }

@@ -65,6 +65,7 @@ extension Event {
     case .transition(_, let from, let to, _, let reason): "\(from) -> \(to): \(reason)"
     case .masterSeen(_, let node, _): "\(node) is master"
     case .drainEnded(_, let end, _, _, _): "drain ended: \(end)"
+    case .unknownHolder(_, let mac): GroupReport.waiting(forHolder: mac.description, of: "GROUP")
     case .vipUnanswered(_, let node, _): "\(node) no longer answers pings of the VIP"
     case .addressRepaired: "another program removed addresses; restored"
     default: String(message.dropFirst((group ?? "").count + 2))

@@ -28,7 +28,7 @@ extension Event {
       .nearMiss, .peerRestarted:
       .warning
     case .addressesFailed, .defect: .error
-    case .vacant, .heartbeatsBlocked, .vipUnanswered: .warning
+    case .vacant, .heartbeatsBlocked, .unknownHolder, .vipUnanswered: .warning
     case .promotionRefused, .kept, .termRefused, .configurationsDisagree: .warning
     case .addressesDropped: .warning
     case .peerDead, .peerObituary: .warning
@@ -60,7 +60,7 @@ extension Event {
       .promotionRefused(let group, _), .probeChanged(let group, _, _, _, _),
       .probeSeen(let group, _, _, _), .probeWeighs(let group, _, _), .termRefused(let group, _, _):
       group
-    case .heartbeatsBlocked(let group, _), .vipUnanswered(let group, _, _): group
+    case .heartbeatsBlocked(let group, _), .unknownHolder(let group, _), .vipUnanswered(let group, _, _): group
     case .drainBegan(let group, _, _), .drainEnded(let group, _, _, _, _), .drainSkipped(let group, _),
       .forwardingFailed(let group, _):
       group
@@ -89,7 +89,7 @@ extension Event {
     case .termRefused: "term"
     case .addressRepaired, .addressFault, .addressesFailed: "addresses"
     case .addressClaimed: "conflict"
-    case .heartbeatsBlocked, .vipUnanswered: "blocked"
+    case .heartbeatsBlocked, .unknownHolder, .vipUnanswered: "blocked"
     case .promotionRefused: "promotion"
     case .peerAlive, .peerRestarted, .peerDead, .peerLeft, .peerObituary: "peer"
     case .nearMiss: "near-miss"
@@ -128,6 +128,7 @@ extension Event {
     case .vacant(let group, _): "\(group): no master"
     case .rivalSeen(let group, let node): "\(group): split brain: \(node) is also master"
     case .heartbeatsBlocked(let group, let node): "\(group): \(GroupReport.blockedHeartbeats(of: node))"
+    case .unknownHolder(let group, let mac): "\(group): \(GroupReport.waiting(forHolder: mac.description, of: group))"
     case .vipUnanswered(let group, let node, let span):
       "\(group): \(node) has not answered pings of the VIP for \(span.readable)"
     case .termRefused(let group, let node, let term):
@@ -193,6 +194,7 @@ extension Event {
     case .primary(_, let news): news.fields
     case .rivalSeen(_, let node): ["node": node]
     case .heartbeatsBlocked(_, let node): ["node": node]
+    case .unknownHolder(_, let mac): ["node": mac.description]
     case .vipUnanswered(_, let node, let span): ["node": node, "silenceMicroseconds": "\(span.nanoseconds / 1000)"]
     case .addressRepaired(_, let address): ["address": "\(address.address)", "interface": address.interface]
     case .addressFault(_, let address, let bar):

@@ -70,6 +70,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var availabilityTarget: Double?
   /// Whether the VIPs answer pings though no master is heard; nil from an agent that does not ping them.
   @Nullable package var heartbeatsBlocked: Bool?
+  /// The MAC address of the unknown host to which the node leaves the VIPs, since it has heard no peer yet.
+  @Nullable package var unknownHolder: String? = nil
   /// Its TCP connections; nil where they are not reset.
   @Nullable package var connections: ConnectionsReport?
   /// Its health port on the reporting node; nil where it has none.
@@ -97,6 +99,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var failurePatterns: [FailurePatternReport]? = nil
   /// The VIP interfaces that the reporting node checks; nil from a daemon before 0.5.0.
   @Nullable package var links: [LinkReport]? = nil
+  /// Empty while a host is known to serve the group; nil from a daemon before 0.5.0.
+  @Nullable package var obstacles: [ObstacleReport]? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.

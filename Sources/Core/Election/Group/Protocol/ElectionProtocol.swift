@@ -53,6 +53,9 @@ enum ElectionProtocol: Hashable, Codable, Sendable {
   /// The pings of the VIPs; nil while none are sent.
   var ping: VIPPing? { if case .native(let native) = self { native.ping } else { nil } }
 
+  /// The MAC address of the unknown host to which this node leaves the VIPs.
+  var unknownHolder: HardwareAddress? { ping?.unknownHolder }
+
   /// Why this host cannot take part in the election; nil when it can.
   var fault: String? { if case .vrrp(let vrrp) = self { vrrp.fault } else { nil } }
 

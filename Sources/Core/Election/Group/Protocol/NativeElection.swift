@@ -37,21 +37,31 @@ struct NativeElection: Hashable, Codable, Sendable {
     _ peers: PeerTable,
     _ pass: inout Pass
   ) {
+    if pass.context.hasHeardPeer { ping?.notePeer() }
     let former: VIPPing = ping ?? VIPPing(isScout: pass.outbox.pings.enlist(group), at: pass.now)
     var new: VIPPing = former
     if !isListening, peers.incumbent(pass.context) == nil { new.noteVacancy(pass.context, pass.outbox.pings) }
     let turn: Duration =
       new.isBlocked ? Self.turnAmongSilent(besides: new.answerer, settings, peers, pass.context) : .zero
-    if let end = new.expire(turn: turn, pass.context, pass.outbox.pings) { pass.alarms.set(.ping, at: end) }
-    if former.isScout, !new.isScout { pass.outbox.pings.dismiss { $0 == group } }
-    if former.isConfirmed, !new.isBlocked {
-      let silence: Duration = pass.now - (former.echoedAt ?? pass.now)
-      pass.journal(
-        .vipUnanswered(group: settings.name, node: unheardMaster(settings, peers, pass.context), for: silence)
-      )
+    let isServed: Bool = new.isConfirmed || new.unknownHolder != nil
+    let grace: Duration = isServed ? Self.unheardFailover(settings, pass.context) : .zero
+    if let end = new.expire(turn: turn + grace, pass.context, pass.outbox.pings) { pass.alarms.set(.ping, at: end) }
+    if former.isConfirmed || former.unknownHolder != nil, !new.isBlocked {
+      let silence: Duration = pass.now - (former.answeredAt ?? pass.now)
+      let holder: String = former.unknownHolder?.description ?? unheardMaster(settings, peers, pass.context)
+      pass.journal(.vipUnanswered(group: settings.name, node: holder, for: silence))
     }
     ping = new
+    noteChanges(since: former, settings, peers, &pass)
   }
+
+  /// Returns the extra wait in which a cluster that has replaced this node can complete a failover of its own. If this
+  /// node took the VIPs in that gap, no heartbeat would ever end the split brain.
+  private static func unheardFailover(_ settings: GroupSettings, _ context: Context) -> Duration {
+    context.hasHeardPeer ? .zero : .seconds(2) + context.timing.detectionTime() + settings.hookTimeout
+  }
+
+  mutating func overrulePings(until end: Instant) { ping?.overrule(until: end) }
 
   mutating func stopPinging(_ group: WireID, _ pass: inout Pass) {
     if ping?.isScout == true { pass.outbox.pings.dismiss { $0 == group } }
@@ -64,7 +74,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     guard let due = ping?.schedule(pass.context, &pass.outbox.pings),
       pass.wait(for: .ping, until: due) == .over
     else { return }
-    if let addresses = ping?.ask(about: servable, at: pass.now), !addresses.isEmpty,
+    if let addresses = ping?.ask(about: servable, pass.context, &pass.outbox.pings), !addresses.isEmpty,
       let since = ping?.echoSince(pass.context)
     {
       pass.emit(.pingVIPs(group: group, addresses, askedAt: pass.now, echoSince: since))
@@ -77,8 +87,17 @@ struct NativeElection: Hashable, Codable, Sendable {
   mutating func hear(_ answer: VIPAnswer, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
     guard let former = ping else { return }
     ping?.hear(answer, pass.context, &pass.outbox.pings)
-    guard ping?.isConfirmed == true, !former.isConfirmed else { return }
-    if former.isScout { pass.outbox.pings.dismiss { $0 == WireID(name: settings.name) } }
+    noteChanges(since: former, settings, peers, &pass)
+  }
+
+  /// Frees the place of a scout that has finished, and logs why a takeover has become blocked.
+  private func noteChanges(since former: VIPPing, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
+    guard let ping else { return }
+    if former.isScout, !ping.isScout { pass.outbox.pings.dismiss { $0 == WireID(name: settings.name) } }
+    if let holder = ping.unknownHolder, former.unknownHolder == nil {
+      pass.journal(.unknownHolder(group: settings.name, holder))
+    }
+    guard ping.isConfirmed, !former.isConfirmed else { return }
     pass.journal(.heartbeatsBlocked(group: settings.name, node: unheardMaster(settings, peers, pass.context)))
   }
 

@@ -1,6 +1,9 @@
 // Tells blocked heartbeats from a dead master: the gate stops a host from answering once its lease is over, so a VIP
 // that still answers then has a live master. Docs/Design/Detection.md describes the rules.
 //
+// A node that has heard no peer since its start may have been replaced, and then does not know the present master. So it
+// accepts an answer from any host, and waits out a failover among the hosts that it cannot hear.
+//
 // Unanswered pings are counted as well as timed, since a stalled agent sends none while the time passes.
 
 import Base
@@ -16,7 +19,7 @@ struct VIPPing: Hashable, Codable, Sendable {
     /// waits for further pings.
     case deciding
     /// The VIP still answered at `since`, after the master's lease, so a takeover is blocked. `isConfirmed` is false if
-    /// that is only inferred from the pings of other groups, the scouts.
+    /// that is only inferred from the pings of other groups, the scouts, or if an unknown host answered.
     case blocked(since: Instant, isConfirmed: Bool)
     /// The pings have gone unanswered, so they do not delay a takeover.
     case unanswered
@@ -27,6 +30,12 @@ struct VIPPing: Hashable, Codable, Sendable {
     let interface: String
     var resolved: Instant?
     var echoed: Instant?
+  }
+
+  /// The latest echo reply from a host that is not in the configuration.
+  private struct Stranger: Hashable, Codable {
+    let hardwareAddress: HardwareAddress
+    let askedAt: Instant
   }
 
   private(set) var stage: Stage = .early
@@ -43,9 +52,15 @@ struct VIPPing: Hashable, Codable, Sendable {
   /// The number of pings sent since the last answer or since the master's lease expired.
   private var attempts: Int = 0
   private var slot: Instant?
+  private var firstAskedAt: Instant?
+  private var stranger: Stranger?
+  /// Until when answers are ignored after `baton handover --force`.
+  private var overruledUntil: Instant?
 
   /// The number of consecutive pings that must go unanswered before a takeover.
   static let burst: Int = 5
+  /// How many VIPs of a group a node pings while it has heard no peer. The cluster may have dropped the first one.
+  private static let mostAddresses: Int = 8
 
   init(isScout: Bool, at now: Instant) { (self.isScout, startedAt) = (isScout, now) }
 
@@ -54,6 +69,9 @@ struct VIPPing: Hashable, Codable, Sendable {
   var isBlocked: Bool { if case .blocked = stage { true } else { false } }
   /// Whether this group's own VIPs have answered a ping after the master's lease expired.
   var isConfirmed: Bool { if case .blocked(_, true) = stage { true } else { false } }
+  /// The MAC address of the unknown host whose answers block a takeover.
+  var unknownHolder: HardwareAddress? { isBlocked ? stranger?.hardwareAddress : nil }
+  var answeredAt: Instant? { stranger?.askedAt ?? echoedAt }
 
   /// The send time of the latest ping that got an echo reply on every interface.
   var echoedAt: Instant? { oldest(answers.map(\.echoed)) }
@@ -65,8 +83,12 @@ struct VIPPing: Hashable, Codable, Sendable {
 
   mutating func hear(_ answer: VIPAnswer, _ context: Context, _ budget: inout PingBudget) {
     guard let index = answers.firstIndex(where: { $0.interface == answer.interface }) else { return }
+    if let overruledUntil, context.now < overruledUntil { return }
+    if let mac = answer.stranger { return hearStranger(mac, askedAt: answer.askedAt, context) }
     let (former, asked): (Instant?, Instant) = (echoedAt, answer.askedAt)
-    if stage == .early, answers[index].resolved == nil { budget.expectEcho(after: context.now - startedAt, context) }
+    if stage == .early, isScout, answers[index].resolved == nil {
+      budget.expectEcho(after: context.now - startedAt, context)
+    }
     answers[index].resolved = max(answers[index].resolved ?? asked, asked)
     guard answer.kind == .echoed else { return }
     answers[index].echoed = max(answers[index].echoed ?? asked, asked)
@@ -74,18 +96,49 @@ struct VIPPing: Hashable, Codable, Sendable {
     let isBlocking: Bool = vacantSince.map { echoed >= $0 } ?? false
     budget.noteEcho(askedAt: asked, isBlocking: isBlocking, at: context.now)
     answerer = answer.node
+    stranger = nil
     if isBlocking { (stage, isScout) = (.blocked(since: echoed, isConfirmed: true), false) }
     if isBlocking || stage == .early { attempts = 0 }
+  }
+
+  /// The budget does not learn of this answer, since it says nothing about the VIPs of other groups.
+  private mutating func hearStranger(_ mac: HardwareAddress, askedAt: Instant, _ context: Context) {
+    guard !context.hasHeardPeer, !(isConfirmed && Self.isRecent(echoedAt, at: context.now, context)) else { return }
+    stranger = Stranger(hardwareAddress: mac, askedAt: askedAt)
+    attempts = 0
+    if stage != .early { enter(.blocked(since: askedAt, isConfirmed: false)) }
+  }
+
+  /// Stops waiting for an unknown host, since a peer's heartbeats show that this node belongs to the cluster.
+  mutating func notePeer() {
+    if unknownHolder != nil { enter(.unanswered) }
+    stranger = nil
+  }
+
+  /// Lets a takeover go ahead although the VIPs answer.
+  mutating func overrule(until end: Instant) {
+    overruledUntil = end
+    enter(.unanswered)
+  }
+
+  private mutating func enter(_ new: Stage) {
+    stage = new
+    isScout = false
+    if new == .unanswered { stranger = nil }
   }
 
   /// Records that the last master's lease must have expired.
   mutating func noteVacancy(_ context: Context, _ budget: PingBudget) {
     guard stage == .early else { return }
     (vacantSince, attempts) = (context.now, 0)
-    let isEchoDue: Bool = budget.echoDue.map { context.now < $0 } ?? false
+    if let stranger { return enter(.blocked(since: stranger.askedAt, isConfirmed: false)) }
+    let isEchoDue: Bool = (budget.echoDue.map { context.now < $0 } ?? false) || needsOwnPing(context)
     stage = isEchoDue || hasEarlyEcho(context, budget) ? .deciding : .unanswered
     if stage == .unanswered { isScout = false }
   }
+
+  /// Whether the scouts cannot speak for this group, because nothing says that they have the same master.
+  private func needsOwnPing(_ context: Context) -> Bool { !isScout && !context.hasHeardPeer }
 
   /// Whether the master's host answered shortly before its lease ended.
   private func hasEarlyEcho(_ context: Context, _ budget: PingBudget) -> Bool {
@@ -101,14 +154,15 @@ struct VIPPing: Hashable, Codable, Sendable {
 
   /// Moves to the next stage if the pings have gone unanswered for long enough.
   ///
-  /// - Parameter turn: The extra wait that lets silent nodes of higher rank take over first.
+  /// - Parameter turn: The extra wait that lets silent nodes take over first.
   /// - Returns: When the present wait ends; nil if there is none, or if more pings must go unanswered first.
   mutating func expire(turn: Duration, _ context: Context, _ budget: PingBudget) -> Instant? {
     guard let end = deadline(turn: turn, context, budget) else { return nil }
     let now: Instant = context.now
     guard now >= end else { return end }
-    let isPresumed: Bool = stage == .deciding && !isScout && Self.isRecent(budget.blockedAt, at: now, context)
-    (stage, isScout) = (isPresumed ? .blocked(since: now, isConfirmed: false) : .unanswered, false)
+    let isServed: Bool = needsOwnPing(context) && echoedAt != nil || Self.isRecent(budget.blockedAt, at: now, context)
+    let isPresumed: Bool = stage == .deciding && !isScout && isServed
+    enter(isPresumed ? .blocked(since: now, isConfirmed: false) : .unanswered)
     return nil
   }
 
@@ -116,6 +170,9 @@ struct VIPPing: Hashable, Codable, Sendable {
     let timeout: Duration = budget.timeout(context)
     switch stage {
     case .early, .unanswered: return nil
+    case .deciding where needsOwnPing(context):
+      guard let firstAskedAt, let vacantSince else { return nil }
+      return (hasEarlyEcho(context, budget) ? max(firstAskedAt, vacantSince) : firstAskedAt) + timeout * 2
     case .deciding where !hasEarlyEcho(context, budget): return budget.echoDue ?? context.now
     case .deciding where isScout: return attempts < Self.burst ? nil : vacantSince.map { $0 + timeout }
     case .deciding: return vacantSince.map { $0 + timeout * 2 }
@@ -134,7 +191,7 @@ struct VIPPing: Hashable, Codable, Sendable {
 
   /// Returns when the next ping is due, or nil if none is. A rate-limited group reserves a slot once its ping is due.
   mutating func schedule(_ context: Context, _ budget: inout PingBudget) -> Instant? {
-    guard isScout || stage != .early else { return nil }
+    guard isScout || stage != .early || needsOwnPing(context) else { return nil }
     let now: Instant = context.now
     let due: Instant = questions.last.map { $0 + spacing(context, budget) } ?? now
     guard !isScout, now >= due else { return due }
@@ -163,14 +220,22 @@ struct VIPPing: Hashable, Codable, Sendable {
 
   /// Records that the group's VIPs are being pinged.
   ///
-  /// - Returns: The addresses to ping: the first of each family on each interface.
-  mutating func ask(about addresses: [VirtualAddress], at now: Instant) -> [VirtualAddress] {
+  /// - Returns: The addresses to ping: the first of each family on each interface, and more until a peer is heard.
+  mutating func ask(about addresses: [VirtualAddress], _ context: Context, _ budget: inout PingBudget)
+    -> [VirtualAddress]
+  {
+    let now: Instant = context.now
+    firstAskedAt = firstAskedAt ?? now
     var chosen: [VirtualAddress] = []
     for address in addresses {
       let isCovered: Bool = chosen.contains {
         $0.address.family == address.address.family && $0.interface == address.interface
       }
       if !isCovered { chosen.append(address) }
+    }
+    for address in addresses.prefix(context.hasHeardPeer ? 0 : Self.mostAddresses) where !chosen.contains(address) {
+      chosen.append(address)
+      if !isScout { _ = budget.reserve(at: now) }
     }
     let former: [Answers] = answers
     answers = chosen.map(\.interface).uniqued().map { name in

@@ -36,6 +36,8 @@ package enum Event: Hashable, Sendable {
   /// A node whose heartbeats do not arrive still answers pings of the VIPs, so this node does not take over. `node`
   /// names several nodes if the answers could come from any of them.
   case heartbeatsBlocked(group: String, node: String)
+  /// An unknown host answers pings of a VIP, and this node has heard no peer since its start, so it does not take over.
+  case unknownHolder(group: String, HardwareAddress)
   /// A master whose heartbeats were blocked has stopped answering pings of the VIPs.
   case vipUnanswered(group: String, node: String, for: Duration)
   /// A peer reported an implausibly high term, which is ignored. This is logged once per incarnation of the peer.

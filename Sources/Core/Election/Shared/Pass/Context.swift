@@ -53,6 +53,8 @@ package struct Context: Sendable {
   /// challenged.
   package var pingsVIP: Bool = false
   package var suspects: [Int] = []
+  /// Whether any peer has been heard since this agent started.
+  var hasHeardPeer: Bool = true
   /// Whether the agent is stopping without waiting for drains.
   package var isHurried: Bool = false
   /// This host's real MAC addresses, by interface.
