@@ -238,11 +238,14 @@ package final class RequestRouter: ControlHandler {
   /// Builds the answer to `why` from a status report that contains only that group.
   private func explanation(_ report: StatusReport) -> WhyReport {
     let group = report.groups[0]
-    return WhyReport(
+    let history: [EventRecord] = journal.history(of: group.name, limit: .max)
+    var answer = WhyReport(
       group: group,
       time: report.time,
-      headline: report.headline(of: group),
-      transitions: journal.history(of: group.name, limit: Self.historyLength)
+      headline: report.headline(of: group, history: history),
+      transitions: Array(history.suffix(Self.historyLength))
     )
+    answer.notes = report.notes(on: group)
+    return answer
   }
 }

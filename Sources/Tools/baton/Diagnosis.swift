@@ -37,6 +37,8 @@ struct Diagnosis {
         !outage.isUncertain || status.findings.contains { $0.severity >= .exposed && !down.isDisjoint(with: $0.groups) }
       add(isBad ? .bad : .warning, outage.lines.joined(separator: "\n"))
     }
+    let obstacles: [String] = status.groups.obstacleLines
+    if !obstacles.isEmpty { add(.bad, obstacles.joined(separator: "\n")) }
     let uptime = Duration.milliseconds(status.uptimeMilliseconds).readable
     add(.good, "batond \(status.version) is running, uptime \(uptime)")
     for finding in outage?.remaining(status.findings) ?? status.findings {

@@ -8,8 +8,8 @@ struct Why: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Explain why a group is in its current state.",
     discussion: """
-      Prints the reason in one sentence, then the events that led to it. With --at, explains a past state from the \
-      journal on disk.
+      Prints the last move and the events that led to it. While the group has no master, prints the obstacle, the way \
+      out and its risk. With --at, explains a past state from the journal on disk.
       """
   )
 

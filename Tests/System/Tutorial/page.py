@@ -16,7 +16,7 @@ from dataclasses import dataclass
 STEP = re.compile(r"^```(?P<language>\w*)\n(?P<block>.*?)^```$|\*\*(?P<bold>.*?)\*\*|^ {4}", re.MULTILINE | re.DOTALL)
 VARYING: dict[str, str] = {
     r"\d{4}-\d\d-\d\dT[\d:.]+Z": "<time>",
-    r"\b(\d+ min )?\d+(\.\d+)? (µs|ms|s|min)\b( so far)?": "<duration>",
+    r"\b(\d+ min )?\d+(\.\d+)? (µs|ms|s|min)\b": "<duration>",
     r"(?<=term )\d+|\d+(?= liveness checks)": "<count>",
 }
 

@@ -49,7 +49,7 @@ import Testing
     #expect(finding.text.contains("until 00:00:08 UTC"))
     #expect(Headline(status).title == "Degraded")
     #expect(statusText(status, on: Canvas()).contains("excused  connection refused"))
-    #expect(status.headline(of: status.groups[0]).contains(finding.text))
+    #expect(status.notes(on: status.groups[0]).joined().contains(finding.text))
     var diagnosis = Diagnosis()
     diagnosis.take(status)
     #expect(diagnosis.items.contains { $0.text == finding.line })

@@ -133,7 +133,7 @@ struct RoutedTextTests {
     status.groups[0].handoverOnly = HandoverOnlyReport(nodes: ["beta"], differing: ["gamma"], unaware: ["beta"])
     #expect(status.findings.map(\.severity) == [.warning, .warning])
     status.groups[0].master = nil
-    #expect(status.headline(of: status.groups[0]).contains("`handover-only: [beta]` overrules the file on gamma"))
+    #expect(status.notes(on: status.groups[0]).joined().contains("`handover-only: [beta]` overrules the file on gamma"))
   }
 
   @Test func `a move that waits names its command`() {

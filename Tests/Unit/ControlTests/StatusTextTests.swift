@@ -242,15 +242,15 @@ struct StatusTextTests {
     #expect(text.contains("↳ alpha ranks first"))
   }
 
-  @Test("why: the answer, then the chain with how long each state lasted")
+  @Test("why: the answer, then the events")
   func why() {
     #expect(
       whyText(Samples.why, on: Canvas()) == """
         alpha holds web because it ranks first among the live nodes
 
-        TIME                              DURATION  EVENT
-        2026-01-02T03:00:55.678Z               8 s  web: backup: beta is master with a higher rank
-        2026-01-02T03:01:03.678Z  3 min 2 s so far  web: master: alpha ranks first among the live nodes
+        TIME                      EVENT
+        2026-01-02T03:00:55.678Z  web: backup: beta is master with a higher rank
+        2026-01-02T03:01:03.678Z  web: master: alpha ranks first among the live nodes
 
         """
     )

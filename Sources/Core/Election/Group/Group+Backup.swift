@@ -101,21 +101,7 @@ extension Group {
     state = .backup(backup)
   }
 
-  /// The reason why a candidate does not take over yet.
-  private enum TakeoverObstacle {
-    /// The last master has the clients' connections, and goes before every rank.
-    case lastMaster(until: Instant)
-    /// A node that is draining the group still has connections, so only the last master goes before it.
-    case drainer
-    /// The rank delay is still running, or the peers have not had time to hear that this node is a candidate.
-    case turn(at: Instant)
-    /// A live node has not reported since this one became a candidate, and may be master by now.
-    case missingReport
-    /// Another node has claimed the group first, or ranks higher and claims it too.
-    case rivalClaim
-  }
-
-  private func obstacleToTakeover(as backup: Backup, _ context: Context) -> TakeoverObstacle? {
+  func obstacleToTakeover(as backup: Backup, _ context: Context) -> TakeoverObstacle? {
     let isOverdue: Bool = backup.isOverdue(at: context.now)
     if let end = resumerEnds(context), context.now < end { return .lastMaster(until: end) }
     if !isOverdue, precedence(context) == nil, peers.hasDrainer(since: delivery.runningDrain?.term, context) {

@@ -111,7 +111,7 @@ extension Group {
     if let refusal = refusalOfFormerPrimary(target, context) { return refusal }
     guard isHandoverOnly(target, context) || peers.report(of: target, context)?.awaitsOperator == true else {
       guard let waiting = peers.bestHandoverOnlySuccessor(context).map({ context.names[$0] }) else {
-        return "no live node is master of \(name), so there is nothing to hand over; `baton why \(name)` says why"
+        return "no live node is master of \(name), so there is nothing to hand over"
       }
       return "no live node is master of \(name); `baton handover \(name) --to \(waiting)` lets \(waiting) take over"
     }

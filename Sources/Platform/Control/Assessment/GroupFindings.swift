@@ -6,7 +6,8 @@ extension GroupReport {
   /// - Parameter node: The reporting node.
   package func findings(on node: String) -> [Finding] {
     var list: [Finding] = []
-    if master == nil { list.add(.bad, servedText) }
+    if master == nil, unknownHolder == nil { list.add(.bad, servedText) }
+    list.add(.warning, unknownHolder.map { Self.waiting(forHolder: $0, of: name) })
     if servers.count > 1, !isAnycast { list.add(.bad, "split brain: \(servers.joined(separator: " and ")) are master") }
     list += addressFindings(on: node) + primaryFindings + providerFindings(on: node)
     for link in links ?? [] { list += link.findings(on: node, servers: servers) }

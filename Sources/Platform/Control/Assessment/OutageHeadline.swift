@@ -106,7 +106,8 @@ package struct OutageHeadline {
 extension GroupReport {
   /// Whether it lacks a master that is eligible and has its routes, or the service fails on its master.
   package var mayBeDown: Bool {
-    master == nil || serviceFailsForClients
+    guard unknownHolder == nil else { return false }
+    return master == nil || serviceFailsForClients
       || !nodes.contains { $0.state == .master && $0.eligible == true && ($0.unrouted ?? 0) == 0 }
   }
 }

@@ -156,21 +156,6 @@ extension StatusReport {
     case .initial, .fault: "\(node) has been in \(group.state.rawValue) state for \(span)\(reason)"
     }
   }
-
-  /// The answer of `baton why` in one sentence.
-  package func headline(of group: GroupReport) -> String {
-    let span: String = (time - group.since).readable
-    if group.isAnycast { return "\(group.name) (anycast): \(group.servedText); \(localState(in: group, for: span))." }
-    let excuses: [String] = group.excuseFindings(on: node).map(\.text).uniqued()
-    let notes: String = (group.rideThroughNotes + excuses).map { "; \($0)" }.joined()
-    if group.master == node {
-      return "\(node) has been master of \(group.name) for \(span): \(group.reason)\(notes)."
-    }
-    let master: String = group.master.map { "\($0) is master of \(group.name)" } ?? "\(group.name) has no known master"
-    let move: String = group.pendingMove.map { "; \($0.note(group: group.name))" } ?? ""
-    let lists: String = (group.handoverOnly?.notes ?? []).map { "; \($0)" }.joined()
-    return "\(master); \(localState(in: group, for: span))\(lists)\(move)\(notes)."
-  }
 }
 
 extension MaintenanceReport {

@@ -163,6 +163,7 @@ extension StatusReport {
       return "if one of \(count) nodes fails now, the others get its clients once the routers drop its route"
         + (group.usesBGP ? " (after a power failure, that takes the hold time)" : "")
     }
+    if group.unknownHolder != nil { return "a takeover waits until the VIP stops answering" }
     if group.heartbeatsBlocked == true {
       return "heartbeats are blocked: a takeover waits until the VIP stops answering"
     }

@@ -36,6 +36,7 @@ private func groupHeadline(
   let state: String = report.localState(in: group, for: (report.time - group.since).readable)
   let isFault: Bool = group.state == .fault && group.otherRole(of: report.node) == nil
   var lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) }
+  lines += [group].obstacleLines
   lines += [
     "\(canvas.paint(group.name, .title)): \(holder)\(term)", canvas.paint(state, isFault ? .bad : .plain),
   ]
@@ -186,22 +187,20 @@ private func hookTable(_ hooks: [HookReport], at now: Timestamp) -> Table {
   return table
 }
 
-/// How a group came to stand as it does: the answer, then the chain with how long each link lasted.
+/// The obstacles or the last move, and then the events of that move.
 func whyText(_ report: WhyReport, outage: OutageHeadline? = nil, on canvas: Canvas) -> String {
-  let lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) } + [canvas.paint(report.headline, .title)]
-  guard !report.transitions.isEmpty else { return lines.joined(separator: "\n") + "\n" }
-  var table = Table("TIME", ">DURATION", "EVENT")
-  for (index, event) in report.transitions.enumerated() {
-    let isLast = index == report.transitions.count - 1
-    let end = isLast ? report.time : report.transitions[index + 1].time
-    let lasted = (end - event.time).readable
-    table.add(
-      Cell("\(event.time)", .faint),
-      Cell(isLast ? "\(lasted) so far" : lasted),
-      Cell(event.message, event.level.style)
-    )
+  let obstacles: [String] = [report.group].obstacleLines
+  var lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) }
+  lines += obstacles.isEmpty ? [canvas.paint(report.headline, .title)] : obstacles
+  lines += report.notes ?? []
+  let events: [EventRecord] = report.sinceLastMove
+  var table = Table("TIME", "EVENT")
+  for event in events { table.add(Cell("\(event.time)", .faint), Cell(event.message, event.level.style)) }
+  if !events.isEmpty { lines += [""] + table.lines(on: canvas) }
+  if events.count < report.transitions.count {
+    lines.append(canvas.paint("`baton events` lists earlier events.", .faint))
   }
-  return (lines + [""] + table.lines(on: canvas)).joined(separator: "\n") + "\n"
+  return lines.joined(separator: "\n") + "\n"
 }
 
 /// One event on one line; its message names the group.

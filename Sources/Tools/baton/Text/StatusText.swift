@@ -46,6 +46,7 @@ private func opening(_ report: StatusReport, _ headline: Headline, verbose: Bool
       + canvas.paint(" (Baton \(report.version), uptime \(uptime)\(details))", .faint)
   ]
   lines += headline.lines.map { canvas.paint($0, headline.severity == .notice ? .good : headline.severity.style) }
+  lines += report.groups.obstacleLines
   if report.isOfWitness {
     lines.append(canvas.paint("witness: votes, but holds no VIPs", .faint))
   } else if verbose, let lease = report.lease {
