@@ -39,6 +39,8 @@ enum BlockType: UInt8, CaseIterable {
   case drainLoss = 20
   /// An outage that the sender has measured. In a heartbeat, as often as needed.
   case outage = 24
+  /// A time in which the sender may not have served its clients, laid out like `outage`.
+  case uncertain = 67
   /// How many of the group's addresses the sender has no BGP session for.
   case unrouted = 32
   /// The sender takes the group only by a manual handover.
@@ -87,4 +89,8 @@ enum BlockType: UInt8, CaseIterable {
   case hookless = 61
   /// Whether the sender gets answers on the link of a VIP.
   case link = 62
+  /// Whether the sender's file is outdated. In a heartbeat.
+  case standing = 63
+  /// The sender has replaced the receiver's file. In a heartbeat.
+  case replacement = 64
 }

@@ -106,7 +106,7 @@ extension ByteWriter {
   }
 
   /// Writes each span as its family and its first and last address.
-  private mutating func write(_ addresses: AddressSpans) {
+  mutating func write(_ addresses: AddressSpans) {
     for span in addresses.spans {
       write(span.lowerBound.family.rawValue)
       write(span.lowerBound)
@@ -166,7 +166,7 @@ extension ByteReader {
   private mutating func readValue(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .group: return false
-    case .arbiter, .host, .outage, .link: break
+    case .arbiter, .host, .outage, .link, .standing, .replacement: break
     case .failedHooks:
       guard let bits = read(UInt16.self) else { return false }
       record.failedHooks = HookSet(bits: bits)
@@ -285,7 +285,7 @@ extension ByteReader {
   }
 
   /// Reads spans, up to a family that is none; nil when there is none, or one is cut short or ends before it begins.
-  private mutating func readAddresses() -> AddressSpans? {
+  mutating func readAddresses() -> AddressSpans? {
     var spans: [ClosedRange<IPAddress>] = []
     while let family = read(UInt8.self).flatMap(IPAddress.Family.init(rawValue:)) {
       guard let first = readAddress(family), let last = readAddress(family), first <= last else { return nil }

@@ -79,6 +79,12 @@ package struct HeartbeatCodec: Sendable {
     if let host = heartbeat.host { writer.write(host) }
     for notice in heartbeat.outages { writer.write(notice) }
     for note in heartbeat.links { writer.write(note) }
+    if let standing = heartbeat.standing {
+      writer.writeBlock(BlockType.standing.rawValue) { $0.write(standing.rawValue) }
+    }
+    if let notice = heartbeat.replacement {
+      writer.writeBlock(BlockType.replacement.rawValue) { $0.write(notice.kept) }
+    }
     guard let arbiter = heartbeat.arbiter else { return }
     writer.writeBlock(BlockType.arbiter.rawValue) { value in
       value.write(arbiter.cluster)
@@ -172,7 +178,18 @@ package struct HeartbeatCodec: Sendable {
         // It is only for the journal, and must not void the heartbeat.
         if let notice = block.value.readOutage() { heartbeat.outages.append(notice) }
       }
+      if block.type == BlockType.uncertain.rawValue, var notice = block.value.readOutage() {
+        notice.isUncertain = true
+        heartbeat.outages.append(notice)
+      }
       if block.type == BlockType.link.rawValue, let note = block.value.readLinkNote() { heartbeat.links.append(note) }
+      if block.type == BlockType.standing.rawValue {
+        heartbeat.standing = block.value.read(UInt8.self).flatMap(FileStanding.init(rawValue:))
+      }
+      if block.type == BlockType.replacement.rawValue {
+        let kept: AddressSpans? = block.value.isAtEnd ? AddressSpans() : block.value.readAddresses()
+        heartbeat.replacement = kept.map { ReplacementNotice(kept: $0) }
+      }
       guard block.type == BlockType.group.rawValue else { continue }
       guard let record = block.value.readGroup() else { return nil }
       heartbeat.groups.append(record)

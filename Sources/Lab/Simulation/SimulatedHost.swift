@@ -182,6 +182,7 @@ final class SimulatedHost {
   var maintenance = Maintenance(isOn: false)
   var longestInterval: Duration?
   var voters: Set<String>?
+  var files = FileHistory()
   var roles: [WireID: RoleMemory] = [:]
   var manual: [WireID: HandoverOnlyRecord] = [:]
 

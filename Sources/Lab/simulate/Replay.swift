@@ -70,7 +70,7 @@ extension Effect {
   fileprivate var isRoutine: Bool {
     switch self {
     case .send, .limit, .allowAddresses, .beat, .renewLease, .obituary, .refreshAddresses, .keepTerm,
-      .keepInterval, .keepVoters, .probeAfresh:
+      .keepInterval, .keepVoters, .keepFiles, .probeAfresh:
       true
     default: false
     }

@@ -50,6 +50,14 @@ struct StateStoreTests {
     #expect(try remembered().sharedFailures.isEmpty)
   }
 
+  @Test func `replaced configurations are remembered`() throws {
+    var history = FileHistory()
+    history.load(.max - 1)
+    history.load(7)
+    store.keepFiles(history)
+    #expect(try remembered().files == history)
+  }
+
   @Test func `the process that was primary is remembered`() throws {
     var role = RoleMemory()
     role.listeners = ["redis": UInt64.max - 1]

@@ -44,7 +44,9 @@ extension Group {
       record.state == .master,
       record.displaced?.node != context.ids[context.here],
       Rank(record, address: context.addresses[master]) < ownRank(context),
-      peers.contenders(above: ownRank(context), in: settings, context).isEmpty
+      !context.isOutdated(beside: master),
+      peers.contenders(above: ownRank(context), in: settings, context)
+        .allSatisfy({ context.outdatedNodes.contains($0.node) })
     else { return nil }
     // The `backup` hook may be about to restart the service.
     let afterHook: Instant = hooks.awaitsBackupHook ? since + HookGrace.longest : since

@@ -282,6 +282,7 @@ extension Group {
       rank.outranks(master: own)
     else { return nil }
     let cause: HandoverCause = causeOfFailback(to: node, rank, context)
+    if cause == .preempted, context.outdatedNodes.contains(node) { return nil }
     return RequestedMove(successor: node, cause: cause, needsRecheck: rank.lacking >= own.lacking)
   }
 

@@ -46,7 +46,8 @@ extension Group {
     guard settings.preempt, !handovers.isPreemptionHeld, ineligibility(context) == nil else { return false }
     // A node that is unfit for a failback still preempts a master whose probes have lowered its priority, since VRRP
     // has no other way to move the group.
-    if let node = peers.incumbent(context), !isFitToReplace(node, context), let master = peers[node].record,
+    if let node = peers.incumbent(context), let master = peers[node].record,
+      !isFitToReplace(node, context) || context.isOutdated(beside: node) && master.isEligible && master.lacking == 0,
       master.effectivePriority >= master.priority
     {
       return false

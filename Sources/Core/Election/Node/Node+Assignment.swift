@@ -132,7 +132,7 @@ extension Node {
 
   /// Returns the groups that result from reconciling this node's configuration with those of its live peers.
   func assignment(at now: Instant) -> Assignment.Result {
-    guard !reconciliation.peers.isEmpty else { return Assignment.Result(groups: reconciliation.file.groups) }
+    guard !reconciliation.peers.isEmpty else { return Assignment.Result(groups: servedFile.groups) }
     let peers = sessions.compactMap { session -> (node: Int, PeerAssignment)? in
       guard session.isAlive,
         let node = reconciliation.file.nodes.firstIndex(where: { WireID(name: $0.name) == session.id })
@@ -144,7 +144,7 @@ extension Node {
       return (node, assumedAssignment(of: session, at: now))
     }
     return Assignment.result(
-      reconciliation.file,
+      servedFile,
       former: settings,
       isHeld: { groups[$0].isMaster },
       peers: peers

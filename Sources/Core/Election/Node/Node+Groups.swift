@@ -23,6 +23,8 @@ extension Node {
       ownInterfaces: links.reach.interfaces,
       fadingInterfaces: links.fadingInterfaces,
       unprovenLinks: watches.unproven,
+      outdatedNodes: outdatedNodes,
+      fingerprint: settingsIndex.fingerprint,
       startupDelay: settings.startupDelay,
       roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
       speakingTime: speakingTime,

@@ -107,6 +107,7 @@ extension Node {
     let session = sessions[index]
     let said = session.timeOfWriting(heartbeat, at: turn.now)
     let answering = Instant(nanoseconds: heartbeat.echo)
+    compareFiles(heartbeat, from: session.node, &turn)
     hearAssignment(heartbeat, from: session, at: turn.now)
     if reconciliation.reviewAt != nil, heartbeat.groups.contains(where: { isUrgent($0, from: session) }) {
       reviewAssignment(&turn)

@@ -83,6 +83,13 @@ extension Node {
     flags: Heartbeat.Flags = [],
     _ turn: inout Turn
   ) {
+    if flags.isEmpty, let notice = replacementNotice(to: index) {
+      // It has a datagram of its own, so that a path that loses large ones still carries the groups.
+      var heartbeat: Heartbeat = heartbeat(to: index, flags: [], at: turn.now)
+      heartbeat.replacement = notice
+      heartbeat.response = response
+      for path in sessions[index].paths.indices { append(heartbeat, with: [], to: index, path: path, &turn) }
+    }
     var records = records(on: groups.indices, to: index, at: turn.now)
     records += removed.records
     for path in sessions[index].paths.indices {
@@ -176,6 +183,7 @@ extension Node {
     if counters.tally.withholds(from: sessions[index].node) { heartbeat.flags.insert(.withholds) }
     heartbeat.arbiter = quorumState.arbiter.store?.identity
     heartbeat.host = hostRecord(at: now)
+    heartbeat.standing = files.standing(towards: sessions[index].id)
     return heartbeat
   }
 

@@ -28,6 +28,7 @@ package struct Node: Hashable, Codable, Sendable {
   /// The groups, in the order of the configuration.
   package internal(set) var groups: [Group]
   var counters: GroupCounters
+  var files: FileComparison
   var removed: Removed
   package internal(set) var maintenance: Maintenance
   package internal(set) var health = LocalHealth()
@@ -66,6 +67,7 @@ package struct Node: Hashable, Codable, Sendable {
     for index in groups.indices { groups[index].remember(memory.of(groups[index].id)) }
     counters = GroupCounters(&groups, on: settings.here)
     self.groups = groups
+    files = FileComparison(memory.files, startingWith: settingsIndex.fingerprint)
     removed = Removed(terms: memory.terms)
     maintenance = memory.maintenance
     quorumState = QuorumState(voters: memory.voters)
@@ -257,6 +259,8 @@ package struct Node: Hashable, Codable, Sendable {
     quorumState.reviewVoters(settingsIndex.members)
     schedule.start(listeningFor: listeningTime, at: turn.now)
     updateAll(&turn) { $0.start(&$1) }
+    turn.outbox.effects.append(.keepFiles(files.history))
+    if files.history.outdated != nil { reviewAssignment(&turn) }
   }
 
   /// Starts sending heartbeats once the VIPs left by the agent's previous run are removed. Until then the node is

@@ -48,6 +48,7 @@ extension Node {
     package var voters: Set<String>?
     /// Whether the previous agent was killed since the host booted, so that its clients' connections may still be open.
     package var wasKilled = false
+    package var files = FileHistory()
     package var owners: [WireID: OwnerRecord] = [:]
     /// The saved history of each group's database role (primary or replica).
     package var roles: [WireID: RoleMemory] = [:]

@@ -11,6 +11,10 @@ package struct NodeStatus: Sendable {
   /// The configuration in force, and its fingerprint.
   package let settings: ClusterSettings
   package let fingerprint: UInt64
+  /// For the index of each outdated node, the name of a node that has replaced its file.
+  package let replacedFiles: [Int: String]
+  /// The addresses that this node leaves alone because it is outdated.
+  package let removedAddresses: [IPAddress]
   package let maintenance: Maintenance
   /// The facts about this host that heartbeats report to the peers.
   package let host: HostFacts
@@ -47,6 +51,8 @@ extension Node {
       time: now,
       settings: settings,
       fingerprint: settingsIndex.fingerprint,
+      replacedFiles: replacedFiles,
+      removedAddresses: files.history.outdated?.removed(from: reconciliation.file) ?? [],
       maintenance: maintenance,
       host: host,
       leaseEnds: lease.isRunning ? lease.ends : nil,

@@ -45,6 +45,8 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   /// Outages for the receiver's journal, which the daemon adds where there is room.
   package var outages: [OutageNotice] = []
   package var links: [LinkNote] = []
+  package var standing: FileStanding?
+  package var replacement: ReplacementNotice?
 
   package init(
     cluster: UInt64,

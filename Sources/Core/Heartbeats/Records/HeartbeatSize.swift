@@ -15,12 +15,14 @@ extension Heartbeat {
   /// The bytes of the block that names the arbiter.
   private static let arbiterSize: Int = 3 + 16
 
-  /// The bytes that the arbiter and host blocks take, which are not available for group records.
-  package var reservedSize: Int { (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0) }
+  /// The bytes that the node-wide blocks take, which are not available for group records.
+  package var reservedSize: Int { (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0) + standingSize }
+
+  private var standingSize: Int { standing == nil ? 0 : FileStanding.encodedSize }
 
   /// The size of the encoded datagram in bytes.
   package var encodedSize: Int {
-    let notes: Int = links.reduce(0) { $0 + $1.encodedSize }
+    let notes: Int = links.reduce(replacement?.encodedSize ?? 0) { $0 + $1.encodedSize }
     return groups.reduce(Self.emptySize + reservedSize) { $0 + $1.encodedSize }
       + outages.reduce(notes) { $0 + $1.encodedSize }
   }

@@ -76,6 +76,7 @@ final class HostEffects {
     switch effect {
     // These are handled elsewhere: `limit` by the runner, `answer` by the driver, and the rest by `NodeEffects`.
     case .limit, .answer, .send, .keepTerm, .keepOwner, .keepRole, .keepHandoverOnly, .keepInterval, .keepVoters,
+      .keepFiles,
       .keepMaintenance, .keepSharedFailures:
       break
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)

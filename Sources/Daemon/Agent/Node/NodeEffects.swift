@@ -54,10 +54,16 @@ final class NodeEffects: EffectHandler {
       noteSending(cause, on: SendingFaults.PeerPath(path: Int(heartbeat.path), peer: peer), for: driver)
     case .keepOwner(let group, let record): services.store.keepOwner(record, of: group)
     case .keepHandoverOnly(let group, let record): services.store.keepHandoverOnly(record, of: group)
-    case .keepSharedFailures(let group, let probes): services.store.keepSharedFailures(probes, of: group)
+    case .keepSharedFailures(let group, let probes):
+      services.store.keepSharedFailures(probes, of: group)
+      outages.note(shared: probes, of: group, for: driver)
+    case .askLinks:
+      outages.noteLinks(for: driver)
+      return host?.carryOut(effect, for: driver)
     case .keepRole(let group, let memory): services.store.keepRole(memory, of: group)
     case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
     case .keepInterval(let interval): services.store.keepInterval(interval)
+    case .keepFiles(let history): services.store.keepFiles(history)
     case .keepVoters(let names): services.store.keepVoters(names)
     case .keepMaintenance(let on, let until):
       services.store.keepMaintenance(on, until: until.map { Timestamp.now + ($0 - BootClock.now) })

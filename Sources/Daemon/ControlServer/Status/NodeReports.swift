@@ -4,13 +4,14 @@ import Base
 import Control
 import Heartbeats
 import Journal
+import Settings
 
 extension Snapshot {
   /// Builds the report on the node with this index in the configuration.
   func report(node index: Int) -> NodeReport {
     let name = settings.nodes[index].name
     guard let session = node.session(with: index) else {
-      return NodeReport(
+      var own = NodeReport(
         name: name,
         isHere: true,
         state: .alive,
@@ -20,6 +21,9 @@ extension Snapshot {
         maintenance: node.maintenance.isOn,
         paths: []
       )
+      own.fileReplacedOn = node.replacedFiles[index]
+      own.removedAddresses = node.removedAddresses.isEmpty ? nil : node.removedAddresses.map(\.addressOrPort)
+      return own
     }
     let hasSameSafety: Bool = !node.groups.contains { $0.differsInSafety(from: index) }
     var peer = NodeReport(
@@ -34,6 +38,7 @@ extension Snapshot {
       clockDriftPartsPerMillion: session.clockDrift.map { ($0 * 1_000_000).rounded() },
       paths: session.paths.indices.map { report(path: $0, of: session) }
     )
+    peer.fileReplacedOn = node.replacedFiles[index]
     peer.unansweredEchoes = session.isAlive ? unansweredEchoes[name] : nil
     return peer
   }

@@ -43,6 +43,7 @@ package struct StateFile: Codable, Equatable {
   package var drains: [DrainedServer] = []
   /// The last list of voters on which all nodes agreed.
   var voters: [String]?
+  var configurations: FileHistory?
   /// The history of the database roles that groups follow, by group name.
   var roles: [String: StoredRole]?
   /// The `handover-only` lists in force, by group name.

@@ -116,6 +116,11 @@ package final class StateStore: Sendable {
     }
   }
 
+  /// Stores which configurations this node has replaced, and whether its own is outdated.
+  package func keepFiles(_ history: FileHistory) {
+    change(at: .now) { exchange(&$0.file.configurations, with: history) != history }
+  }
+
   /// Keeps the names of the nodes on which all agree.
   package func keepVoters(_ names: [String]) {
     change(at: .soon) { state in
@@ -217,6 +222,7 @@ extension StateFile {
       interval: longestIntervalMicroseconds.map { .microseconds($0) },
       voters: voters.map(Set.init)
     )
+    memory.files = configurations ?? FileHistory()
     for group in ownedGroups { memory.owners[WireID(name: group)] = self[ownerOf: group] }
     for (group, probes) in sharedFailures ?? [:] { memory.sharedFailures[WireID(name: group)] = probes }
     for (group, role) in roles ?? [:] { memory.roles[WireID(name: group)] = role.memory }

@@ -13,7 +13,7 @@ struct TolerantStateFile: Decodable {
   private enum Field: String, CodingKey {
     case terms, isInMaintenance, maintenanceUntil, maintenanceMilliseconds, longestIntervalMicroseconds, addresses,
       routing, drains, agent, voters, roles, handoverOnly, lastServed, masterTerms, handovers, incumbencies,
-      sharedFailures, owners, masterHooks
+      sharedFailures, owners, masterHooks, configurations
   }
 
   init(from decoder: any Decoder) throws {
@@ -35,6 +35,7 @@ struct TolerantStateFile: Decodable {
     if file.addresses.count < addresses.count { damaged.append(Field.addresses.rawValue) }
     file.agent = take(StateFile.Agent.self, .agent, from: fields)
     file.routing = take([String].self, .routing, from: fields) ?? []
+    file.configurations = take(FileHistory.self, .configurations, from: fields)
     file.voters = take([String].self, .voters, from: fields)
     let drains = take([Tolerant<DrainedServer>].self, .drains, from: fields) ?? []
     file.drains = drains.compactMap(\.value)

@@ -17,7 +17,8 @@ extension Command.EffectKind {
       case .removeAddresses, .drainAddresses: .remove
       case .claimVotes, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .announceRoutes:
         .announce
-      case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .left, .limit, .allowAddresses, .beat,
+      case .journal, .keepTerm, .keepMaintenance, .keepInterval, .keepVoters, .keepFiles, .left, .limit,
+        .allowAddresses, .beat,
         .holdClients, .keepSockets, .refuseClients, .keepRole, .keepHandoverOnly, .keepOwner,
         .retimeGate,
         .countFrames, .askLinks, .keepSharedFailures:

@@ -26,6 +26,7 @@ extension World {
     )
     (memory.roles, memory.handoverOnly) = (hosts[host].roles, hosts[host].manual)
     memory.owners = hosts[host].owners
+    memory.files = hosts[host].files
     memory.sharedFailures = hosts[host].sharedFailures
     memory.wasKilled = exchange(&hosts[host].kernel.gate.isInstalled, with: plan.hasGate)
     let node = Node(

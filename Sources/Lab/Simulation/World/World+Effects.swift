@@ -117,7 +117,7 @@ extension World {
       note("answers request \(request): \(words(answer))", of: host)
       checks.promises.answered(request, self)
       judge.operators.answered(request, answer)
-    case .keepHandoverOnly, .keepRole, .keepTerm, .keepOwner, .keepInterval, .keepVoters,
+    case .keepHandoverOnly, .keepRole, .keepTerm, .keepOwner, .keepInterval, .keepVoters, .keepFiles,
       .keepMaintenance, .keepSharedFailures:
       store(effect, host)
     case .left: leave(host)
@@ -140,6 +140,7 @@ extension World {
     case .keepOwner(let group, let record): hosts[host].owners[group] = record
     case .keepSharedFailures(let group, let names): hosts[host].sharedFailures[group] = names
     case .keepInterval(let interval): hosts[host].longestInterval = interval
+    case .keepFiles(let history): hosts[host].files = history
     case .keepVoters(let names): hosts[host].voters = Set(names)
     case .keepMaintenance(let on, let until): hosts[host].maintenance = Maintenance(isOn: on, until: until)
     default: break
@@ -363,7 +364,7 @@ extension Effect {
   /// Whether nothing that happens to the agent can come right before or after it.
   fileprivate var isBookkeeping: Bool {
     switch self {
-    case .limit, .allowAddresses, .beat, .notifyHook, .keepOwner, .retimeGate,
+    case .limit, .allowAddresses, .beat, .notifyHook, .keepOwner, .keepFiles, .retimeGate,
       .countFrames, .askLinks, .keepSharedFailures:
       true
     default: false

@@ -5,6 +5,7 @@ import Base
 extension StatusReport {
   var hostFindings: [Finding] {
     var list: [Finding] = nodes.filter { !$0.isHere }.flatMap(peerFindings)
+    list += outdatedFindings
     let label: String =
       unappliedFile?.isRefused == true ? "refused its file on disk" : "its file on disk is not in force"
     list.add(.warning, unappliedFile?.note, labels: [node: label], isFault: unappliedFile?.isRefused == true)
@@ -66,7 +67,7 @@ extension StatusReport {
       let problem: String? = path.problem ?? (isSilent ? "no heartbeats received" : nil)
       list.add(.warning, problem.map { "path \(path.index) to \(name): \($0)" }, isFault: path.problem != nil)
     }
-    if peer.configurationMatches == false {
+    if peer.configurationMatches == false, !knowsOlderFile(beside: peer) {
       let text: String = "the configuration of \(name) differs from this node's"
       list.add(.warning, text, labels: [name: "runs another configuration"])
     }

@@ -173,6 +173,10 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var maintenanceUntil: Timestamp? = nil
   /// Whether it has refused its configuration file, and runs an older one; nil when it is not alive or does not say.
   @Nullable package var fileRefused: Bool? = nil
+  /// The node that has replaced its file by a newer one; nil unless it is outdated.
+  @Nullable package var fileReplacedOn: String? = nil
+  /// The VIPs that the reporting node leaves alone because it is outdated; nil for none, and for a peer.
+  @Nullable package var removedAddresses: [String]? = nil
   /// The ids of its first `mostKeys` keys, in the order of its key file; nil likewise.
   @Nullable package var keyIDs: [Int]? = nil
   /// Those of them that have another secret on the reporting node; nil likewise.

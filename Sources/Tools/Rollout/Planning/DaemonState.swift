@@ -64,6 +64,8 @@ package struct DaemonState: Hashable, Sendable {
   var sessions: [String: BGPSessionReport] = [:]
   /// The interface of each configured VIP.
   var addresses: [String: String] = [:]
+  /// For each outdated node, the node that has replaced its file.
+  var replacedFiles: [String: String] = [:]
 
   /// The groups that this node has by a manual handover.
   var handedOver: [String] { groups.filter { $0.value.master == node && $0.value.hasManualHandover }.keys.sorted() }
@@ -86,6 +88,7 @@ extension DaemonState {
     (version, configurationFile) = (report.version, report.configurationFile)
     needsRestart = report.unappliedFile?.cause == .needsRestart
     for session in report.bgp?.sessions ?? [] { sessions[session.peer] = session }
+    for member in report.nodes { replacedFiles[member.name] = member.fileReplacedOn }
     for other in report.nodes where !other.isHere {
       peers[other.name] = Peer(
         address: other.paths.first?.remote ?? other.name,

@@ -158,6 +158,12 @@ struct StepRunner {
     )
     do throws(RolloutError) {
       try activate(step, verification, after: earlier)
+      // A node that is started with an earlier file counts as outdated until a reload shows that the file is meant.
+      if step.action != .reload, step.file != nil, step.host.canReload,
+        try host.daemon(at: place)?.replacedFiles[step.node] != nil
+      {
+        _ = try host.order(.reload, at: place)
+      }
     } catch {
       guard error.kind == .failed else { throw error }
       // A daemon that refuses every file still runs the old one.

@@ -19,6 +19,7 @@ struct PlanText {
     var warnings: [String] = lost.sorted().map {
       "\($0) leaves the cluster and cannot be reached. It must not start again with its old file."
     }
+    warnings += cluster.revertWarnings(for: target)
     let rules = SafetyRules(cluster: cluster, target: target)
     warnings += QuorumChange(cluster: cluster, target: target).lines
     if rules.changesMembers {

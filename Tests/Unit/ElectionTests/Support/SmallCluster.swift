@@ -112,20 +112,21 @@ struct SmallCluster {
   }
 
   /// Replaces a host's agent by one that knows what this one has had kept.
-  mutating func restart(_ host: Int, wasKilled: Bool) {
+  mutating func restart(_ host: Int, wasKilled: Bool, file: ClusterSettings? = nil) {
     var memory = Node.Memory()
     for effect in hosts[host].effects {
       switch effect {
       case .keepTerm(let group, let term): memory.terms[group] = term
       case .keepOwner(let group, let record): memory.owners[group] = record
       case .keepSharedFailures(let group, let names): memory.sharedFailures[group] = names
+      case .keepFiles(let history): memory.files = history
       case .keepRole(let group, let role): memory.roles[group] = role
       default: break
       }
     }
     memory.wasKilled = wasKilled
     let former: Node = hosts[host].node
-    hosts[host].node = Node(settings: former.settings, bootID: former.bootID + 100, memory: memory, at: now)
+    hosts[host].node = Node(settings: file ?? former.settings, bootID: former.bootID + 100, memory: memory, at: now)
     reportLAN(to: host)
     tell(host, .start)
   }
@@ -171,6 +172,8 @@ struct SmallCluster {
         (heartbeat.groups[index].addresses, heartbeat.groups[index].hasStandIns) = (AddressSpans(), false)
       }
       if hosts[host].isOld || hosts[peer].isOld {
+        heartbeat.standing = nil
+        heartbeat.replacement = nil
         for index in heartbeat.groups.indices { heartbeat.groups[index].handoverOnly = nil }
       }
       inputs.append((peer, .heartbeat(heartbeat)))

@@ -113,6 +113,8 @@ package enum Effect: Hashable, Sendable {
   case keepInterval(Duration)
   /// Save in the state file the names of the voting nodes, on which all nodes agree.
   case keepVoters([String])
+  /// Save in the state file which configurations this node has replaced, and whether its own is outdated.
+  case keepFiles(FileHistory)
   /// All groups have been handed over or released, so the process may exit.
   case left
 }
@@ -126,7 +128,8 @@ extension Effect {
     case .advertise(_, let advertisement): advertisement.priority != Advertisement.stopping
     case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
       .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
-      .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .left, .drainAddresses, .countConnections,
+      .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .keepFiles, .left, .drainAddresses,
+      .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
       .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames, .askLinks:
       false

@@ -23,6 +23,9 @@ package struct Context: Sendable {
   package var fadingInterfaces: Set<String>
   /// The interfaces that may yet turn out to be silent.
   var unprovenLinks: Set<String> = []
+  /// The nodes whose files a master has replaced, and the fingerprint of this node's file.
+  var outdatedNodes: [Int] = []
+  var fingerprint: UInt64 = 0
   /// The configured `startup-delay`: how long a node only listens after it has started.
   package var startupDelay: Duration
   /// The worst recent round trip to any peer.
@@ -79,6 +82,9 @@ package struct Context: Sendable {
   package var names: [String] { members.names }
   package var ids: [WireID] { members.ids }
   package var addresses: [IPAddress] { members.addresses }
+
+  /// Whether this node is outdated, and the given peer has another file.
+  func isOutdated(beside node: Int) -> Bool { outdatedNodes.contains(here) && peers[node].fingerprint != fingerprint }
 
   package var isHeldDown: Bool { holdDownUntil.map { now < $0 } ?? false }
   /// How long a starting node listens before it takes part.
