@@ -12,12 +12,15 @@ package struct MeasuredOutage: Hashable, Sendable {
   /// In whole microseconds; nil while it goes on.
   package let length: Duration?
   package let cause: OutageCause
+  /// Whether the clients may have been served after all.
+  package let isUncertain: Bool
 
   /// By their numbers on the wire.
   private static let origins: [OutageCause.Origin] = [.unknown, .hardware, .software, .people, .environment]
 
   /// An outage measured on this node.
-  package init(groups: [String], from: Instant, until: Instant?, cause: OutageCause) {
+  package init(groups: [String], from: Instant, until: Instant?, cause: OutageCause, isUncertain: Bool = false) {
+    self.isUncertain = isUncertain
     (id, self.groups, self.from) = (0, groups, from)
     length = until.map { .microseconds(max(($0 - from).nanoseconds, 0) / 1_000) }
     self.cause = OutageCause(cause.origin, isPlanned: cause.isPlanned, OutageNotice.sendable(cause.text))
@@ -26,6 +29,7 @@ package struct MeasuredOutage: Hashable, Sendable {
   /// An outage that a peer has just reported.
   package init(_ notice: OutageNotice, groups: [String], at now: Instant) {
     (id, self.groups, from) = (notice.id, groups, now - .microseconds(notice.age))
+    isUncertain = notice.isUncertain
     length = notice.length.map { .microseconds($0) }
     let origin: OutageCause.Origin = Self.origins.dropFirst(Int(notice.origin)).first ?? .unknown
     cause = OutageCause(origin, isPlanned: notice.isPlanned, notice.cause)
@@ -33,7 +37,7 @@ package struct MeasuredOutage: Hashable, Sendable {
 
   /// What the other nodes are told now.
   package func notice(at now: Instant) -> OutageNotice {
-    OutageNotice(
+    var notice = OutageNotice(
       id: id,
       groups: groups.map(WireID.init(name:)),
       age: (now - from).nanoseconds / 1_000,
@@ -42,6 +46,8 @@ package struct MeasuredOutage: Hashable, Sendable {
       isPlanned: cause.isPlanned,
       cause: cause.text
     )
+    notice.isUncertain = isUncertain
+    return notice
   }
 
   /// The same with the id by which all journals know it.
@@ -56,7 +62,7 @@ package struct MeasuredOutage: Hashable, Sendable {
   /// - Parameter most: Up to so many groups keep their own outages.
   package static func digest(_ outages: [MeasuredOutage], above most: Int) -> [MeasuredOutage] {
     let sorts: [Sort: [MeasuredOutage]] = Dictionary(grouping: outages) {
-      Sort(cause: $0.cause, isOver: $0.length != nil)
+      Sort(cause: $0.cause, isOver: $0.length != nil, isUncertain: $0.isUncertain)
     }
     return sorts.values.flatMap { (all: [MeasuredOutage]) -> [MeasuredOutage] in
       let groups: Int = Set(all.flatMap(\.groups)).count
@@ -67,7 +73,8 @@ package struct MeasuredOutage: Hashable, Sendable {
           groups: some.flatMap(\.groups),
           from: some.map(\.from).min() ?? all[start].from,
           until: some.compactMap { outage in outage.length.map { outage.from + $0 } }.max(),
-          cause: all[start].cause
+          cause: all[start].cause,
+          isUncertain: all[start].isUncertain
         )
       }
     }.sorted { $0.from < $1.from }
@@ -76,5 +83,6 @@ package struct MeasuredOutage: Hashable, Sendable {
   private struct Sort: Hashable {
     let cause: OutageCause
     let isOver: Bool
+    let isUncertain: Bool
   }
 }

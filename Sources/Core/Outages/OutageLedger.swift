@@ -40,8 +40,9 @@ package struct OutageLedger {
   private var standings: [String: Standing] = [:]
   /// Since when each live peer has been heard without a break.
   private var heardSince: [String: Instant] = [:]
-  /// The first of the attempts that have failed in a row.
-  private var firstFailures: [ProbeName: (time: Instant, isTimeout: Bool)] = [:]
+  private var symptoms: Symptoms
+  private var uncertainties = Uncertainties()
+  private var links: [LinkSilence] = []
   /// The first of the successes that have followed a failure. Clients are served from then on, whatever `rise` is.
   private var recoveries: [ProbeName: Instant] = [:]
   /// What was found, and has not been taken yet.
@@ -56,7 +57,11 @@ package struct OutageLedger {
   private static let sightingDelay: Duration = .seconds(2)
 
   /// - Parameter node: The name of this node.
-  package init(node: String, at now: Instant) { (self.node, started) = (node, now) }
+  package init(node: String, at now: Instant) {
+    self.node = node
+    started = now
+    symptoms = Symptoms(node: node)
+  }
 
   /// Takes an attempt of a probe of the service here. A full service serves the clients that it has, so it is not down.
   ///
@@ -66,16 +71,63 @@ package struct OutageLedger {
     guard outcome.isEvidence else { return false }
     if result.isFull || outcome.isTooManyConnections {
       recoveries[probe] = recoveries[probe] ?? now
-      return firstFailures.removeValue(forKey: probe) != nil
+      return symptoms.firstFailures.removeValue(forKey: probe) != nil
     }
     if outcome.isSuccess {
-      if !firstFailures.isEmpty, firstFailures.removeValue(forKey: probe) != nil { recoveries[probe] = now }
-    } else if firstFailures[probe] == nil {
+      if !symptoms.firstFailures.isEmpty, symptoms.firstFailures.removeValue(forKey: probe) != nil {
+        recoveries[probe] = now
+      }
+    } else if symptoms.firstFailures[probe] == nil {
       let isTimeout: Bool = if case .timeout = outcome { true } else { false }
-      firstFailures[probe] = (now, isTimeout)
+      symptoms.firstFailures[probe] = (now, isTimeout)
       return recoveries.removeValue(forKey: probe) != nil
     }
     return false
+  }
+
+  /// Takes the links that get no answers.
+  ///
+  /// - Parameter byGroup: Is called only if the links have changed.
+  package mutating func note(
+    links new: [LinkSilence],
+    at now: Instant,
+    byGroup: ([LinkSilence]) -> [String: LinkSilence],
+    health: (String) -> GroupHealth?
+  ) {
+    guard exchange(&links, with: new) != new else { return }
+    let former: [String: LinkSilence] = exchange(&symptoms.silences, with: byGroup(new))
+    for group in Set(former.keys).union(symptoms.silences.keys).sorted() {
+      // The link may have worked again right after the last unanswered question.
+      if let link = former[group], link.isCertain, symptoms.deadLink(of: group) == nil, isFailing(group) {
+        end(group, at: link.period.upperBound)
+      }
+      review(group, health, at: now)
+    }
+  }
+
+  /// Takes the probes of a group that fail on all nodes together. The group needs a `review` afterwards.
+  package mutating func note(shared probes: [String], of group: String, at now: Instant) {
+    // A peer may just have been the first to see the recovery, so only the next failed attempt begins an outage.
+    for name in symptoms.shared[group] ?? [] where !probes.contains(name) {
+      symptoms.firstFailures[ProbeName(group: group, probe: name)] = nil
+      recoveries[ProbeName(group: group, probe: name)] = now
+    }
+    symptoms.shared[group] = probes.isEmpty ? nil : probes
+    // Ending an outage at its start withdraws it.
+    if let culprit = standings[group]?.probe, probes.contains(culprit), let since = standings[group]?.outage?.since {
+      end(group, at: since)
+    }
+  }
+
+  /// Takes a group name that a reload has introduced. `origin` is its former name, or nil for a new group.
+  package mutating func introduce(_ group: String, from origin: String?) {
+    guard standings[group] == nil else { return }
+    guard let origin else { return standings[group] = Standing(holder: .nobody) }
+    standings[group] = standings[origin]
+    uncertainties.open[group] = uncertainties.open[origin]
+    symptoms.full[group] = symptoms.full[origin]
+    symptoms.shared[group] = symptoms.shared[group] ?? symptoms.shared[origin]
+    symptoms.silences[group] = symptoms.silences[origin]
   }
 
   /// Takes what has happened to the node.
@@ -95,6 +147,7 @@ package struct OutageLedger {
     func health(_ group: String) -> GroupHealth? { isServedElsewhere(group) ? nil : local(group) }
     switch event {
     case .transition(let group, from: .master, _, _, _) where isServedElsewhere(group):
+      found += uncertainties.note(nil, of: group, at: now)
       end(group, at: now)
       standings[group] = Standing(holder: .nobody)
     case .transition(let group, _, to: .master, let term, let reason):
@@ -104,8 +157,13 @@ package struct OutageLedger {
     case .transition(let group, from: .master, _, _, let reason): release(group, because: reason, at: now)
     case .probeChanged(let group, _, _, _, _), .probeSeen(let group, _, _, _), .kept(let group, _):
       review(group, health, at: now)
+    case .serviceFull(let group, let probe, let isFull):
+      if isFull { symptoms.full[group, default: []].insert(probe) } else { symptoms.full[group]?.remove(probe) }
+      review(group, health, at: now)
     case .reconfigured:
-      for group in standings.keys where isFailing(group) || unrouted.contains(group) { review(group, health, at: now) }
+      for group in standings.keys where isFailing(group) || isUncertain(group) || unrouted.contains(group) {
+        review(group, health, at: now)
+      }
     case .masterSeen(let group, let master, _):
       if case .released(let time)? = standings[group]?.holder, let since = heardSince[master], since <= time {
         end(group, at: now)
@@ -166,7 +224,10 @@ package struct OutageLedger {
   /// Forgets the groups and probes that are not configured any more.
   package mutating func keep(groups: Set<String>, probes: (ProbeName) -> Bool) {
     standings = standings.filter { groups.contains($0.key) }
-    firstFailures = firstFailures.filter { probes($0.key) }
+    uncertainties.open = uncertainties.open.filter { groups.contains($0.key) }
+    symptoms.full = symptoms.full.filter { groups.contains($0.key) }
+    symptoms.shared = symptoms.shared.filter { groups.contains($0.key) }
+    symptoms.firstFailures = symptoms.firstFailures.filter { probes($0.key) }
     recoveries = recoveries.filter { probes($0.key) }
   }
 
@@ -175,12 +236,16 @@ package struct OutageLedger {
     if case .here? = standings[group]?.holder { standings[group]?.outage != nil } else { false }
   }
 
+  /// Whether this node holds a group whose clients may not be served.
+  package func isUncertain(_ group: String) -> Bool { uncertainties.open[group] != nil }
+
   /// The outages of the groups held here that are not over.
   package var ongoing: [MeasuredOutage] {
-    standings.compactMap { group, standing in
+    let outages: [MeasuredOutage] = standings.compactMap { group, standing in
       guard let outage = standing.outage, isFailing(group) else { return nil }
       return MeasuredOutage(groups: [group], from: outage.since, until: nil, cause: outage.cause)
     }
+    return outages + uncertainties.ongoing
   }
 
   /// Whether a peer may be the master of a group, as far as is known here.
@@ -205,6 +270,7 @@ package struct OutageLedger {
   }
 
   private mutating func release(_ group: String, because reason: Reason, at now: Instant) {
+    found += uncertainties.note(nil, of: group, at: now)
     found += doubted.removeValue(forKey: group) ?? []
     if recovery(of: group) != nil { end(group, at: now) }
     guard standings[group]?.wasCutOff != true else { return standings[group] = Standing() }
@@ -223,7 +289,13 @@ package struct OutageLedger {
   /// - Parameter health: Nil for a group that clients reach on another node.
   package mutating func review(_ group: String, _ health: (String) -> GroupHealth?, at now: Instant) {
     guard case .here(let since)? = standings[group]?.holder else { return }
-    guard let health = health(group), let failure = failure(of: group, health, at: now) else {
+    let whole: GroupHealth? = health(group)
+    var sign: Uncertainties.Sign? = whole.flatMap { symptoms.uncertainty(of: group, $0, at: now) }
+    if let start = sign?.since { sign?.since = max(start, since) }
+    found += uncertainties.note(sign, of: group, at: now)
+    guard let health = whole.map({ symptoms.ownHealth(of: group, $0) }),
+      let failure = failure(of: group, health, at: now)
+    else {
       return end(group, at: now)
     }
     // The attempts here say nothing of a failure that only the peers see.
@@ -231,6 +303,7 @@ package struct OutageLedger {
     standings[group]?.probe = culprit.flatMap {
       health.probes[$0].judgement.state == .failing ? health.fault?.name : nil
     }
+    if symptoms.deadLink(of: group) != nil { standings[group]?.probe = nil }
     // A service that has answered again serves, though its probe has not reached `rise`.
     if recovery(of: group) != nil { return end(group, at: now) }
     standings[group]?.begin(at: max(failure.since, since), failure.cause)
@@ -242,15 +315,8 @@ package struct OutageLedger {
   private func failure(of group: String, _ health: GroupHealth, at now: Instant) -> (
     since: Instant, cause: OutageCause
   )? {
-    guard let fault = health.fault, let outcome = fault.outcome else {
-      return unrouted.contains(group) ? (now, OutageCause(.environment, "no route: \(node) has no BGP session")) : nil
-    }
-    var start: Instant = now
-    if let first = firstFailures[ProbeName(group: group, probe: fault.name)], let index = health.index(of: fault.name) {
-      // An attempt that timed out was not served from its beginning.
-      start = first.time - (first.isTimeout ? health.probes[index].specification.timeout : .zero)
-    }
-    return (start, OutageCause(.software, "probe \(fault.name) fails on \(node): \(outcome)"))
+    if let sign = symptoms.deadLink(of: group) ?? symptoms.failure(of: group, health, at: now) { return sign }
+    return unrouted.contains(group) ? (now, OutageCause(.environment, "no route: \(node) has no BGP session")) : nil
   }
 
   /// When the service of a group that is held here began to answer again; nil while it does not.

@@ -13,7 +13,7 @@ extension Reason {
       ineligibility.origin
     case .masterDied, .masterRestarted, .leaseExpired, .late: .software
     case .stoodStill, .noMajority, .masterDeaf: .environment
-    case .tookPrecedence: .people
+    case .tookPrecedence: .software
     // A host that is silent may have lost its power, its kernel or its network.
     case .masterDead, .masterSilent, .started, .peersHeard, .listened, .noMaster, .joined, .masterReleased,
       .successorFailed, .yielded,
@@ -38,9 +38,8 @@ extension Reason {
 extension HandoverCause {
   fileprivate var origin: OutageCause.Origin {
     switch self {
-    // A failback is what the configuration asks for.
-    case .operator, .shutdown, .maintenance, .preempted: .people
-    case .probe, .degraded, .superseded: .software
+    case .operator, .shutdown, .maintenance: .people
+    case .probe, .degraded, .superseded, .preempted: .software
     case .coverage, .unrouted, .hiccup: .environment
     }
   }

@@ -166,7 +166,7 @@ extension ByteReader {
   private mutating func readValue(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .group: return false
-    case .arbiter, .host, .outage, .link, .standing, .replacement: break
+    case .arbiter, .host, .outage, .uncertain, .link, .standing, .replacement: break
     case .failedHooks:
       guard let bits = read(UInt16.self) else { return false }
       record.failedHooks = HookSet(bits: bits)

@@ -6,7 +6,7 @@ import Heartbeats
 extension ByteWriter {
   /// Writes a notice as a block.
   mutating func write(_ notice: OutageNotice) {
-    writeBlock(BlockType.outage.rawValue) { writer in
+    writeBlock((notice.isUncertain ? BlockType.uncertain : .outage).rawValue) { writer in
       writer.write(notice.id)
       writer.write(notice.age)
       writer.write(notice.length ?? -1)

@@ -49,7 +49,7 @@ struct Repetitions {
   /// Whether a record is to be kept and shown.
   mutating func admit(_ record: EventRecord) -> Bool {
     // Availability is computed from these records; dropping one would count as an outage until the next.
-    guard !record.saysWhoServes, record.kind != "drill" else { return true }
+    guard !record.saysWhoServes, !["drill", "group", "uncertain"].contains(record.kind) else { return true }
     var sort = Sort(record)
     if record.kind == "hook", counts[sort] == nil {
       hooks += 1

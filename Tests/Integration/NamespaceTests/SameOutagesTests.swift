@@ -46,7 +46,7 @@ struct SameOutagesTests {
 
       unlink(alpha.directory + "/broken")
       let failback: AvailabilityReport.Outage = try outages(2, of: pair, since: start)[1]
-      #expect(failback.planned && failback.origin == "people")
+      #expect(failback.planned && failback.origin == "software")
 
       try pair.waitUntilSettled(master: alpha)
       try pair.end(alpha, by: SIGKILL)

@@ -29,6 +29,7 @@ struct AvailabilityReportTests {
   private func report(_ journals: [[EventRecord]], target: Double? = nil) throws -> AvailabilityReport {
     var group = Samples.status.groups[0]
     group.availabilityTarget = target
+    group.probes[0].consequence = "weight -20"
     let all = AvailabilityReport.all([group], journals, from: Samples.ago(.seconds(1000)), until: Samples.time)
     return try #require(all.first)
   }
@@ -172,11 +173,65 @@ struct AvailabilityReportTests {
     #expect(try report([beta + end.dropFirst()]).outages.count == 2)
   }
 
-  @Test func `a failback in a journal of 0.1.0 is the operator's`() throws {
+  @Test func `a failback in a journal of 0.1.0 is automatic`() throws {
     let fields: [String: String] = ["from": "master", "to": "backup", "origin": "unknown", "planned": "true"]
     #expect(
-      try report([[alpha[0], record("transition", fields, ago: .seconds(9))]]).outages.map(\.origin) == ["people"]
+      try report([[alpha[0], record("transition", fields, ago: .seconds(9))]]).outages.map(\.origin) == ["software"]
     )
+  }
+
+  @Test(arguments: [("a higher-ranked node returned", "software"), ("asked by the operator", "people")])
+  func `an old journal blames the operator only for a manual handover`(cause: String, origin: String) throws {
+    let fields = ["from": "master", "origin": "people", "planned": "true", "reason": "handed over to beta: \(cause)"]
+    #expect(try report([[alpha[0], record("transition", fields, ago: .seconds(9))]]).outages.map(\.origin) == [origin])
+  }
+
+  @Test func `a history begins when the group is added, after a restart or a removal`() throws {
+    let taken = record("transition", ["from": "backup", "to": "master"], ago: .seconds(10))
+    let removed = record("transition", ["from": "master", "to": "init"], ago: .seconds(500))
+    for past in [[alpha[1]], [alpha[0], removed, record("group", [:], ago: .seconds(11))]] {
+      let report = try report([past + [taken]])
+      #expect(report.servedSeconds == 10)
+      #expect(report.unservedSeconds == 0)
+    }
+  }
+
+  @Test func `a history survives a rename, but not a replacement`() throws {
+    var past = beta
+    for index in [0, 2] { past[index].group = "shop" }
+    let renamed = record("group", ["from": "shop"], ago: .seconds(20))
+    let reload = record(
+      "configuration",
+      ["changes": "added group web; removed group shop"],
+      ago: .seconds(20),
+      group: nil
+    )
+    let startup = record("transition", ["from": "init", "to": "backup"], ago: .seconds(19))
+    let unchanged = try report([beta])
+    #expect(try report([past + [renamed, reload]]) == unchanged)
+    #expect(try report([past + [reload]]) == unchanged)
+    #expect(try report([past + [reload, startup]]).availability == nil)
+  }
+
+  @Test func `uncertain time stands beside the percentage, without the outages in it`() throws {
+    var period = outage("1", began: 300, lasted: 30, notedAgo: 270)
+    period.kind = "uncertain"
+    let report = try report([[beta[0], period, outage("2", began: 272, lasted: 5, notedAgo: 267)]])
+    #expect(report.uncertainSeconds == 28)
+    #expect(report.unservedSeconds == 5)
+    #expect(availabilityText(report, on: Canvas()).prefix { $0 != "\n" }.contains("down for another 28 s"))
+  }
+
+  @Test func `an old journal tells how long a weighted probe failed on the master`() throws {
+    let fields = ["probe": Samples.status.groups[0].probes[0].name, "verdict": "failing"]
+    let failure = record("probe", fields, ago: .seconds(40))
+    #expect(try report([[alpha[0], failure]]).uncertainSeconds == 40)
+    #expect(try report([[beta[0], failure]]).uncertainSeconds == 0)
+  }
+
+  @Test func `a withdrawn outage is not listed`() throws {
+    let notices = [outage("1", began: 30, lasted: nil, notedAgo: 29), outage("2", began: 30, lasted: 0, notedAgo: 28)]
+    #expect(try report([[beta[0]] + notices]).outages == [])
   }
 
   @Test func `the text says how much is left, and why`() throws {

@@ -171,6 +171,8 @@ private let hostEvents: [HostEvent] = [
   .bgp(.established(peer: "192.0.2.1", families: [.v4])), .bgp(.down(peer: "192.0.2.1", nil)),
   .bgp(.announced(peer: "192.0.2.1", prefixes: 1)), .bgp(.speakerFailed("killed by signal 9")),
   outage(until: nil, isPlanned: false), outage(until: moment, isPlanned: false), outage(until: moment, isPlanned: true),
+  outage(until: nil, isPlanned: false, isUncertain: true), outage(until: moment, isPlanned: false, isUncertain: true),
+  .groupsAdded(["web"]), .groupRenamed("web", from: "shop"),
   .reset(group: "web", ResetCount(aborted: 1)),
   .started(version: "0.1.0", after: nil),
   .started(version: "0.1.0", after: FormerRun(aliveUntil: Timestamp(milliseconds: 0), end: .inOrder)),
@@ -192,9 +194,13 @@ private func timeout(after kind: Stall.Kind?) -> Event {
   return .timeoutChanged(TimeoutStatus(.seconds(1), shortest: .milliseconds(175), cause: stall))
 }
 
-private func outage(until: Instant?, isPlanned: Bool) -> HostEvent {
+private func outage(until: Instant?, isPlanned: Bool, isUncertain: Bool = false) -> HostEvent {
   let cause = OutageCause(.people, isPlanned: isPlanned, "handed over")
-  return .outage(MeasuredOutage(groups: ["web"], from: moment, until: until, cause: cause), by: "alpha", at: moment)
+  return .outage(
+    MeasuredOutage(groups: ["web"], from: moment, until: until, cause: cause, isUncertain: isUncertain),
+    by: "alpha",
+    at: moment
+  )
 }
 
 private let server = RealServer(endpoint, port: 80, forwarding: .nat, weight: 1)

@@ -68,7 +68,82 @@ struct OutageLedgerTests {
       note(.transition(group: "web", from: .master, to: .backup, term: 2, reason: reason), at: time)
     }
 
+    mutating func link(silent span: ClosedRange<Int64>?, isCertain: Bool = true, at time: Int64) {
+      var links: [LinkSilence] = []
+      if let span {
+        let period =
+          Instant(nanoseconds: span.lowerBound * 1_000_000)...Instant(nanoseconds: span.upperBound * 1_000_000)
+        links = [LinkSilence(interface: "eth0", period: period, isCertain: isCertain)]
+      }
+      ledger.note(
+        links: links,
+        at: Instant(nanoseconds: time * 1_000_000),
+        byGroup: { $0.isEmpty ? [:] : ["web": $0[0]] },
+        health: { [health] _ in health }
+      )
+    }
+
+    mutating func share(_ probes: [String], at time: Int64) {
+      let now = Instant(nanoseconds: time * 1_000_000)
+      ledger.note(shared: probes, of: "web", at: now)
+      ledger.review("web", { [health] _ in health }, at: now)
+    }
+
+    mutating func failThrice() {
+      for time: Int64 in [1000, 2000, 3000] { attempt(.refused, at: time) }
+    }
+
     mutating func seeBeta(at time: Int64) { note(.masterSeen(group: "web", node: "beta", term: 2), at: time) }
+  }
+
+  @Test func `a move for a silent link counts from the first unanswered question`() {
+    var stage = Stage()
+    stage.take(at: 10)
+    stage.link(silent: 1000...4000, at: 4000)
+    stage.release(.givenUp(.coverage), at: 4001)
+    stage.seeBeta(at: 4005)
+    #expect(stage.found.last == [1000, 3005])
+  }
+
+  @Test(arguments: [true, false]) func `a master that stays on a silent link records it`(isCertain: Bool) {
+    var stage = Stage()
+    stage.take(at: 10)
+    stage.link(silent: 1000...9000, isCertain: isCertain, at: 9000)
+    stage.link(silent: nil, at: 10000)
+    #expect(stage.found == [[1000, -1], [1000, isCertain ? 8000 : 9000]])
+    #expect(stage.ledger.found.map(\.isUncertain) == [!isCertain, !isCertain])
+  }
+
+  @Test func `a weighted probe is uncertain from its first failure to the move`() {
+    var stage = Stage()
+    var probe = stage.health.probes[0].specification
+    probe.consequence = .weight(20)
+    stage.health.reconfigure([probe])
+    stage.take(at: 10)
+    stage.failThrice()
+    stage.release(.givenUp(.degraded), at: 3500)
+    #expect(stage.found == [[1000, -1], [1000, 2500]])
+    #expect(stage.ledger.found.map(\.isUncertain) == [true, true])
+  }
+
+  @Test func `a failure that turns out to be shared is uncertain instead of an outage`() {
+    var stage = Stage()
+    stage.take(at: 10)
+    stage.failThrice()
+    stage.share(["app"], at: 3500)
+    stage.share([], at: 9000)
+    stage.attempt(.passed(.zero), at: 9500)
+    #expect(stage.found == [[1000, -1], [1000, 0], [1000, -1], [1000, 8000]])
+    #expect(stage.ledger.found.map(\.isUncertain) == [false, false, true, true])
+  }
+
+  @Test func `a full service is uncertain, also after a rename`() {
+    var stage = Stage()
+    stage.take(at: 10)
+    stage.note(.serviceFull(group: "web", probe: "app", isFull: true), at: 1000)
+    stage.ledger.introduce("shop", from: "web")
+    stage.note(.serviceFull(group: "shop", probe: "app", isFull: false), at: 5000)
+    #expect(stage.found == [[1000, -1], [1000, 4000]])
   }
 
   @Test(arguments: ProbeSpecification.WhenFull.allCases)

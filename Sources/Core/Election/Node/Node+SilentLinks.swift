@@ -13,6 +13,8 @@ extension Node {
     }
   }
 
+  package var linkSilences: [LinkSilence] { watches.all.compactMap(\.silence) }
+
   mutating func setBypassedLinks(_ interfaces: Set<String>, _ turn: inout Turn) {
     watches.bypassed = interfaces
     watches.arrange(for: settings, links, at: turn.now)

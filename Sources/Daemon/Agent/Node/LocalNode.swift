@@ -42,7 +42,7 @@ final class LocalNode {
       FlightLog.warmUp()
     }
     effects.transport.listen(driver)
-    effects.outages.note(routed: [], for: driver)
+    effects.outages.start(for: driver)
     isRealtime = opened?.isRealtime ?? false
     if let opened { host?.start(on: opened, for: driver) }
     driver.handleTogether([.host(.keys(effects.transport.keys.ring.tags)), .start])

@@ -105,6 +105,10 @@ final class NodeDriver: HeartbeatReceiver {
   }
   /// Returns a group's health according to its probes, or nil if the group is not configured.
   func health(of group: WireID) -> GroupHealth? { ask { node in node.index(of: group).map { node.groups[$0].health } } }
+  func sharedProbes(of group: WireID) -> [String] {
+    ask { node in node.index(of: group).map { node.groups[$0].sharedProbes } ?? [] }
+  }
+  var linkSilences: [LinkSilence] { ask { $0.linkSilences } }
   /// Returns when a peer's agent was last heard, or nil if it never was.
   func lastHeard(_ peer: String) -> Instant? {
     node.sessions.first { node.settings.nodes[$0.node].name == peer }?.lastHeard

@@ -29,6 +29,8 @@ final class OutageExchange {
   private var hasTimer: Bool = false
   /// The address families that have a BGP session.
   private var routed: Set<IPAddress.Family> = []
+  /// The configured groups, with which a reload is compared.
+  private var configured: [GroupSettings] = []
 
   /// How many times each outage is sent to a peer. At most `capacity` outages wait for one peer.
   private static let repeats: Int = 8
@@ -43,6 +45,27 @@ final class OutageExchange {
 
   // MARK: Measuring
 
+  func start(for driver: NodeDriver) {
+    configured = driver.settings.groups
+    note(routed: [], for: driver)
+  }
+
+  func noteLinks(for driver: NodeDriver) {
+    ledger.note(
+      links: driver.linkSilences,
+      at: BootClock.now,
+      byGroup: { LinkSilence.byGroup($0, in: driver.settings) },
+      health: { driver.isServedElsewhere(WireID(name: $0)) ? nil : driver.health(of: WireID(name: $0)) }
+    )
+    if !ledger.found.isEmpty { setTimer(for: driver) }
+  }
+
+  func note(shared probes: [String], of group: WireID, for driver: NodeDriver) {
+    guard let name = driver.settings(of: group)?.name else { return }
+    ledger.note(shared: probes, of: name, at: BootClock.now)
+    review([name], for: driver)
+  }
+
   /// Records probe results for outage measurement. Call it before the node sees them.
   func note(_ results: [ProbeRunner.Finished], for driver: NodeDriver) {
     let now: Instant = BootClock.now
@@ -55,6 +78,10 @@ final class OutageExchange {
   func note(_ event: Event, for driver: NodeDriver) {
     switch event {
     case .reconfigured: reconfigure(driver)
+    case .addressFault: noteLinks(for: driver)
+    // No effect announces the shared failures that were read from the state file.
+    case .transition(let group, _, .master, _, _), .probeChanged(let group, _, _, _, _):
+      ledger.note(shared: driver.sharedProbes(of: WireID(name: group)), of: group, at: BootClock.now)
     case .peerAlive(let peer), .peerRestarted(let peer):
       // The peer closed this node's ongoing outages when it restarted or lost contact, so they are sent afresh.
       outboxes[peer]?.waiting.removeAll { $0.outage.length == nil }
@@ -94,7 +121,22 @@ final class OutageExchange {
     if !groups.isEmpty { setTimer(for: driver) }
   }
 
+  /// Records which groups a reload has added or renamed, so that their histories begin or go on.
+  private func introduceGroups(of settings: ClusterSettings) {
+    let former: [GroupSettings] = exchange(&configured, with: settings.groups)
+    guard !former.elementsEqual(configured, by: { $0.name == $1.name }) else { return }
+    var added: [String] = []
+    for (group, index) in zip(settings.groups, settings.origins(in: former)) {
+      let origin: String? = index.map { former[$0].name }
+      guard origin != group.name else { continue }
+      ledger.introduce(group.name, from: origin)
+      if let origin { journal.note(.groupRenamed(group.name, from: origin)) } else { added.append(group.name) }
+    }
+    if !added.isEmpty { journal.note(.groupsAdded(added)) }
+  }
+
   private func reconfigure(_ driver: NodeDriver) {
+    introduceGroups(of: driver.settings)
     findUnrouted(driver.settings)
     ledger.keep(groups: Set(driver.settings.groups.map(\.name))) { name in
       driver.health(of: WireID(name: name.group))?.index(of: name.probe) != nil
@@ -125,7 +167,8 @@ final class OutageExchange {
 
   /// Whether an outage is still worth reporting. A notice of its start is obsolete once the outage has ended.
   private func isCurrent(_ outage: MeasuredOutage) -> Bool {
-    outage.length != nil || outage.groups.contains(where: ledger.isFailing)
+    outage.length != nil
+      || outage.groups.contains { outage.isUncertain ? ledger.isUncertain($0) : ledger.isFailing($0) }
   }
 
   private func setTimer(for driver: NodeDriver) {

@@ -53,6 +53,8 @@ package enum HostEvent: Sendable {
   case started(version: String, after: FormerRun?)
   /// A configuration comes into force, at the request of a user or a signal.
   case reloaded(by: String, changes: [String])
+  case groupsAdded([String])
+  case groupRenamed(String, from: String)
   /// The wall clock was set.
   case clockSet(by: Duration)
   /// The last minutes of the node were kept in a file.
@@ -78,6 +80,7 @@ package enum HostEvent: Sendable {
     )
     if case .outage(let outage, _, _) = self, outage.groups.count > 1 { record.groups = outage.groups }
     if case .drill(let mark?) = self, mark.groups.count > 1 { record.groups = mark.groups }
+    if case .groupsAdded(let names) = self, names.count > 1 { record.groups = names }
     return record
   }
 
@@ -89,6 +92,7 @@ package enum HostEvent: Sendable {
     case .started(_, let former): former.map { $0.end == .inOrder } ?? true ? .info : .warning
     case .strayEndpoints(nil), .program(_, nil): .info
     case .recorded, .routing(.accepted), .reset, .reloaded, .drill: .info
+    case .groupsAdded, .groupRenamed: .info
     case .service(let event): event.level
     case .bgp(let event): event.level
     case .provider(_, let event): event.level
@@ -102,6 +106,8 @@ package enum HostEvent: Sendable {
     switch self {
     case .hookRan(let group, _, _), .hookSkipped(let group, _, _, _), .program(let group, _): group
     case .service(let event): event.name.group
+    case .groupsAdded(let names): names.count == 1 ? names[0] : nil
+    case .groupRenamed(let group, _): group
     case .reset(let group, _): group
     case .provider(let group, _): group
     case .action(let event): event.group
@@ -135,7 +141,8 @@ package enum HostEvent: Sendable {
     case .action: "action"
     case .bgp: "bgp"
     case .provider: "provider"
-    case .outage: "outage"
+    case .outage(let outage, _, _): outage.isUncertain ? "uncertain" : "outage"
+    case .groupsAdded, .groupRenamed: "group"
     case .started: "start"
     case .reloaded: "configuration"
     case .clockSet: "clock"
@@ -184,6 +191,8 @@ package enum HostEvent: Sendable {
       "the wall clock was set \(step < .zero ? "back" : "forward") by \((step < .zero ? .zero - step : step).readable)"
     case .drill(let mark?):
       "\(abridged(mark.groups, to: 8)): drill in progress, for up to \(Duration.seconds(mark.seconds).readable)"
+    case .groupsAdded(let names): "\(abridged(names, to: 8)): added to the configuration"
+    case .groupRenamed(let group, let former): "\(group): takes over the VIPs and the history of \(former)"
     case .drill(nil): "drill ended"
     case .recorded(let path, let cause): "flight recording saved to \(path): \(cause)"
     }
@@ -225,6 +234,8 @@ package enum HostEvent: Sendable {
     case .reloaded(let requester, let changes): ["by": requester, "changes": changes.joined(separator: "; ")]
     case .clockSet(let step): ["stepMilliseconds": "\(step.nanoseconds / 1_000_000)"]
     case .drill(let mark?): ["phase": "running", "forSeconds": "\(mark.seconds)"]
+    case .groupsAdded: [:]
+    case .groupRenamed(_, let former): ["from": former]
     case .drill(nil): ["phase": "ended"]
     case .recorded(let path, let cause): ["path": path, "cause": cause]
     case .hookRan(_, let hook, let run):

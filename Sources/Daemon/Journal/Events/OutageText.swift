@@ -9,6 +9,11 @@ extension MeasuredOutage {
 
   var message: String {
     let subject: String = groups.count == 1 ? groups[0] : "\(groups.count) groups"
+    if isUncertain {
+      let span: String = length.map { "have been down for \($0.readable)" } ?? "be down"
+      return "\(subject): may \(span): \(cause.text)"
+    }
+    if length == .zero, !cause.isPlanned { return "\(subject): not counted as an outage: \(cause.text)" }
     guard let length else { return "\(subject): outage began: \(cause.text)" }
     let isHandover: Bool = cause.isPlanned && length.inSeconds < AvailabilityReport.Outage.longestHandoverSeconds
     return "\(subject): \(isHandover ? "handover in" : "outage of") \(length.readable): \(cause.text)"

@@ -84,7 +84,9 @@ extension World {
       }
     case .retimeGate(let timing): hosts[host].agent?.gateTiming = timing
     case .countFrames: countFrames(host)
-    case .askLinks(let questions): askLinks(questions, host)
+    case .askLinks(let questions):
+      measureSilences(of: host)
+      askLinks(questions, host)
     case .closeGate(let addresses): closeGate(for: addresses, host)
     case .announceRoutes(let group, let addresses, let term, _):
       announceRoutes(to: addresses, of: group, term: term, host)

@@ -8,6 +8,7 @@ extension World {
   func journal(_ event: Event, _ host: Int) {
     note(text(of: event), of: host)
     judge.history?.record(event, of: host, self)
+    if case .addressFault = event { measureSilences(of: host) }
     measureOutages(after: event, host)
     if case .defect(let text) = event { violate("Defect", "\(Plan.names[host]): \(text)") }
     if case .primary(let name, .promoted) = event, let group = plan.position(of: name),
@@ -29,10 +30,21 @@ extension World {
     collectOutages(of: host)
   }
 
+  func measureSilences(of host: Int) {
+    guard let agent = hosts[host].agent else { return }
+    agent.outages.note(
+      links: agent.node.linkSilences,
+      at: hosts[host].clock.time(at: now),
+      byGroup: { LinkSilence.byGroup($0, in: agent.node.settings) },
+      health: { name in agent.node.index(of: WireID(name: name)).map { agent.node.groups[$0].health } }
+    )
+    collectOutages(of: host)
+  }
+
   func collectOutages(of host: Int) {
     guard let agent = hosts[host].agent else { return }
     let time: Instant = hosts[host].clock.time(at: now)
-    for outage in exchange(&agent.outages.found, with: []) {
+    for outage in exchange(&agent.outages.found, with: []) where !outage.isUncertain {
       judge.history?.record(outage, began: now - (time - outage.from).nanoseconds, of: host, self)
     }
   }

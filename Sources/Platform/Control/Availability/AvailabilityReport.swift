@@ -50,6 +50,9 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
   package var gaps: [Gap]
   /// When the old master got the group back after a hiccup.
   @Nullable package var hiccups: [Timestamp]? = []
+  /// The part of `servedSeconds` in which clients may not have been served.
+  @Nullable package var uncertainSeconds: Double? = 0
+  @Nullable package var uncertain: [UncertainPeriod]? = []
 
   package init(_ availability: Availability, of group: GroupReport, from: Timestamp, until: Timestamp) {
     (self.group, self.from, self.until) = (group.name, from, until)
@@ -84,10 +87,17 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     from: Timestamp,
     until: Timestamp
   ) -> [AvailabilityReport] {
+    let journals: [[EventRecord]] = journals.map(GroupLineage.withPresentNames)
     guard let first = journals.first else { return [] }
     let aligned = [first] + journals.dropFirst().map { $0.aligned(to: first) }
     let histories = aligned.map { ServiceHistory.all(of: groups.map(\.name), in: $0) }
-    let noted = NotedOutages.all(of: groups.map(\.name), in: aligned, until: until.instant)
+    let noted = NotedOutages.all("outage", of: groups.map(\.name), in: aligned, until: until.instant)
+    let uncertain = NotedOutages.all("uncertain", of: groups.map(\.name), in: aligned, until: until.instant)
+    let weighted: [[String: [Availability.Outage]]] = aligned.enumerated().map { index, records in
+      // Another node's journal was exported some time ago.
+      let end: Timestamp = index == 0 ? until : records.last?.time ?? until
+      return WeightedFailures.all(of: groups, in: records, until: end.instant)
+    }
     let returns: [String?: [EventRecord]] = Dictionary(
       grouping: aligned.joined().filter { $0.kind == "ride-through" && $0.fields["phase"] == "returned" },
       by: \.group
@@ -104,6 +114,11 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
         availability.adopt(outages, from: from.instant, until: until.instant)
       }
       var report = AvailabilityReport(availability, of: group, from: from, until: until)
+      var periods: [Availability.Outage] = uncertain[group.name]?.periods ?? []
+      for inferred in weighted { periods += inferred[group.name] ?? [] }
+      let parts = UncertainPeriod.all(periods, in: availability, from: from.instant, until: until.instant)
+      report.uncertain = parts
+      report.uncertainSeconds = parts.map(\.seconds).reduce(0, +)
       report.noteHiccups(returns[group.name] ?? [], limit: group.rideThrough?.limit ?? .zero)
       // An outage that is cut off at `from` may have begun before the drill.
       for (index, outage) in report.outages.enumerated() where outage.from > from {
@@ -137,7 +152,7 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     hiccups = times
   }
 
-  /// Less than two hiccups are apart, and more than two nodes' records of one.
+  /// Records this close describe the same hiccup.
   private static let sameMoment: Duration = .milliseconds(100)
 }
 

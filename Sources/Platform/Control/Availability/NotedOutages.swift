@@ -3,7 +3,7 @@
 
 import Base
 
-/// The `outage` records on one group.
+/// The `outage` or the `uncertain` records on one group.
 struct NotedOutages {
   private typealias Outage = Availability.Outage
 
@@ -16,14 +16,13 @@ struct NotedOutages {
   /// By how much the times of one outage may differ between the node that measured it and another.
   private static let tolerance: Duration = .milliseconds(100)
   /// By how much two notices may differ about one moment: they are delayed, and the journal counts milliseconds.
-  private static let jitter: Duration = .milliseconds(20)
+  static let jitter: Duration = .milliseconds(20)
 
   /// Takes a journal's next record that concerns the group, or the node.
-  mutating func take(_ record: EventRecord) {
-    guard record.kind == "outage" else { return interrupt(by: record) }
+  mutating func take(_ record: EventRecord, kind: String) {
+    guard record.kind == kind else { return interrupt(by: record) }
     guard let id = record.fields["id"], let age = record.microseconds("ageMicroseconds") else { return }
-    let origin: OutageCause.Origin = record.fields["origin"].flatMap(OutageCause.Origin.init) ?? .unknown
-    let cause = OutageCause(origin, isPlanned: record.fields["planned"] == "true", record.fields["cause"] ?? "")
+    let cause: OutageCause = record.cause(record.fields["cause"] ?? "")
     let from: Instant = record.time.instant - age
     guard let length = record.microseconds("lengthMicroseconds") else {
       ongoing = (Outage(from: from, until: from, cause: cause), record.fields["node"] ?? "")
@@ -34,8 +33,12 @@ struct NotedOutages {
     {
       if from < start + Self.tolerance { ongoing = nil } else { finish(at: from + length) }
     }
-    if measured[id] == nil { measured[id] = Outage(from: from, until: from + length, cause: cause) }
+    // An outage without length was withdrawn.
+    if measured[id] == nil, length > .zero { measured[id] = Outage(from: from, until: from + length, cause: cause) }
   }
+
+  /// All that was recorded, in any order.
+  var periods: [Availability.Outage] { Array(measured.values) + unfinished }
 
   /// Ends a journal, and with it what still goes on.
   mutating func finish(at time: Instant) {
@@ -94,7 +97,7 @@ struct NotedOutages {
   /// Merges outages that overlap or touch, keeping the cause of the first.
   ///
   /// - Parameter jitter: A later end within this span is the same end, so that all journals keep the first's length.
-  private static func union(_ outages: [Outage], jitter: Duration = .zero) -> [Outage] {
+  static func union(_ outages: [Availability.Outage], jitter: Duration = .zero) -> [Availability.Outage] {
     var union: [Outage] = []
     for outage in outages.sorted(by: { $0.from < $1.from }) {
       guard let last = union.indices.last, outage.from <= union[last].until else {
@@ -108,11 +111,13 @@ struct NotedOutages {
   }
 
   /// What some journals have on groups, by their names.
-  static func all(of groups: [String], in journals: [[EventRecord]], until end: Instant) -> [String: NotedOutages] {
+  static func all(_ kind: String, of groups: [String], in journals: [[EventRecord]], until end: Instant) -> [String:
+    NotedOutages]
+  {
     var all: [String: NotedOutages] = Dictionary(groups.map { ($0, NotedOutages()) }) { first, _ in first }
-    for records in journals where records.contains(where: { $0.kind == "outage" }) {
+    for records in journals where records.contains(where: { $0.kind == kind }) {
       for record in records {
-        for group in record.groups ?? record.group.map({ [$0] }) ?? groups { all[group]?.take(record) }
+        for group in record.namedGroups ?? groups { all[group]?.take(record, kind: kind) }
       }
       // Another node's journal was exported some time ago.
       let last: Instant = records == journals[0] ? end : records.last?.time.instant ?? end

@@ -5,7 +5,7 @@ import Base
 extension EventFilter {
   /// The records that availability is made of: all that there are, since what happened before a time says how it began.
   package static let ofService = EventFilter(
-    kind: "transition,master,peer,blocked,outage,agent,start,ride-through,drill",
+    kind: "transition,master,peer,blocked,outage,agent,start,ride-through,drill,uncertain,group,configuration,probe",
     until: .distantFuture
   )
 }
@@ -26,10 +26,13 @@ extension ServiceHistory {
   /// - Parameter records: What one node has noted, in any order.
   package static func all(of groups: [String], in records: [EventRecord]) -> [String: ServiceHistory] {
     var histories = Dictionary(groups.map { ($0, ServiceHistory()) }, uniquingKeysWith: { first, _ in first })
+    var existing: Set<String> = []
     for record in records.sorted(by: { ($0.time, $0.sequence) < ($1.time, $1.sequence) }) {
+      // A probe may report before the `start` record is written.
+      if record.kind != "probe" { existing.formUnion((record.namedGroups ?? []).filter { histories[$0] != nil }) }
       for (sighting, time) in record.sightings {
-        // A node-wide event applies to all groups.
-        for group in record.groups ?? record.group.map({ [$0] }) ?? groups {
+        // A node-wide event applies to the groups that existed then.
+        for group in record.namedGroups ?? Array(existing) {
           histories[group]?.take(sighting, at: time.instant)
         }
       }
@@ -39,13 +42,16 @@ extension ServiceHistory {
 }
 
 extension EventRecord {
+  /// The groups that it concerns; nil if it concerns the node.
+  var namedGroups: [String]? { groups ?? group.map { [$0] } }
+
   /// What it says of the group that it concerns.
   var sightings: [(Sighting, Timestamp)] {
     let shared: [(Sighting, Timestamp)] = fields["anycast"] == "true" ? [(.shared, time)] : []
     switch kind {
     case "transition":
       if fields["to"] == "master" { return shared + [(.taken, time)] }
-      return fields["from"] == "master" ? [(.released(cause), time)] : []
+      return fields["from"] == "master" ? [(.released(cause(fields["reason"] ?? message)), time)] : []
     case "master":
       if let span = microseconds("vacantMicroseconds") { return [(.vacant(for: span), time)] }
       // A rival is no successor.
@@ -75,16 +81,12 @@ extension EventRecord {
     }
   }
 
-  private var cause: OutageCause {
-    let (origin, isPlanned) = (
-      fields["origin"].flatMap(OutageCause.Origin.init) ?? .unknown, fields["planned"] == "true"
-    )
-    // 0.1.0 noted no origin for a failback.
-    return OutageCause(
-      origin == .unknown && isPlanned ? .people : origin,
-      isPlanned: isPlanned,
-      fields["reason"] ?? message
-    )
+  func cause(_ text: String) -> OutageCause {
+    let origin: OutageCause.Origin = fields["origin"].flatMap(OutageCause.Origin.init) ?? .unknown
+    let isPlanned: Bool = fields["planned"] == "true"
+    // 0.1.0 gave a failback no origin. Releases up to 0.4.0 blamed the operator, and only their text tells it apart.
+    let isFailback: Bool = isPlanned && (origin == .unknown || text.hasSuffix(": a higher-ranked node returned"))
+    return OutageCause(isFailback ? .software : origin, isPlanned: isPlanned, text)
   }
 
   /// How and when the agent before the one that began now ended; nil when there was none.

@@ -28,13 +28,15 @@ struct AvailabilityPart {
 
   var html: HTML {
     guard let share = report.availability else { return "" }
+    let key: HTML = uncertain.isEmpty ? "" : "<span class=\"uncertain\">uncertain</span> "
     return """
-      <div class="share"><p><b>\(percentText(share))</b> available over \(span)\(budget)</p>\(strip)\
-      <p class="legend"><span class="served">served</span> <span class="unserved">outage</span> \
+      <div class="share"><p><b>\(percentText(share))</b> available over \(span)\(report.reservation)\(budget)</p>\(strip)\
+      <p class="legend"><span class="served">served</span> <span class="unserved">outage</span> \(key)\
       <span class="handover">handover\(drilled.isEmpty ? "" : " or drill")</span> <span class="unknown">no data</span></p>\(outages)</div>
       """
   }
 
+  private var uncertain: [UncertainPeriod] { report.uncertain ?? [] }
   private var drilled: [AvailabilityReport.Outage] { report.outages.filter { $0.drill == true } }
 
   /// The month, or what is known of it where much is missing.
@@ -54,6 +56,9 @@ struct AvailabilityPart {
   private var strip: HTML {
     let start: Timestamp = report.until + .seconds(-scale.seconds)
     let gaps: [HTML] = report.gaps.filter { $0.until > start }.map { bar("unknown", $0.from, $0.until, least: 0) }
+    let doubts: [HTML] = uncertain.suffix(500).map {
+      bar("uncertain", $0.from, $0.until ?? report.until, least: Self.least)
+    }
     let shown = report.outages.suffix(500)
     let isIntended: (AvailabilityReport.Outage) -> Bool = { $0.isHandover || $0.drill == true }
     // Outages are drawn last, so that no failback covers one.
@@ -68,7 +73,7 @@ struct AvailabilityPart {
     }
     return """
       <svg role="img" aria-label="The last \(scale.labels[0]): \(counted(report.outages.count { !$0.isHandover }, "outage"))">\
-      <rect class="served" width="100%" height="14"/>\(gaps)\(bars)\(ticks)</svg>
+      <rect class="served" width="100%" height="14"/>\(gaps)\(doubts)\(bars)\(ticks)</svg>
       """
   }
 
@@ -91,6 +96,10 @@ struct AvailabilityPart {
     }
     let more: Int = real.count - items.count
     if more > 0 { items.append("<li>and \(more) earlier; <code>baton report</code> lists them</li>") }
+    if let last = uncertain.last {
+      let length: String = Duration.seconds(last.seconds).readable
+      items.append("<li>\(timeElement(last.from)) may have been down for \(length): \(last.cause)</li>")
+    }
     if let last = drilled.last {
       let total: String = Duration.seconds(drilled.map(\.seconds).reduce(0, +)).readable
       let count: String = counted(drilled.count, "outage")

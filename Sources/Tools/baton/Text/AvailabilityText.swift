@@ -8,9 +8,9 @@ func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String
     return "\(canvas.paint(report.group, .title)): no data since \(report.from)\n"
   }
   let isMissed = report.budgetSeconds.map { $0 < 0 } ?? false
-  let share = canvas.paint(percentText(availability), isMissed ? .bad : .good)
+  let share = canvas.paint(percentText(availability), isMissed ? .bad : report.reservation.isEmpty ? .good : .warning)
   let known = Duration.seconds(report.servedSeconds + report.unservedSeconds).readable
-  var lines = ["\(canvas.paint(report.group, .title)): \(share) available over \(known)"]
+  var lines = ["\(canvas.paint(report.group, .title)): \(share) available over \(known)\(report.reservation)"]
   lines += gapLines(report).map { canvas.paint("  \($0)", .faint) }
   if let target = report.target, let budget = report.budgetSeconds {
     let rest = Duration.seconds(budget.magnitude).readable
@@ -25,7 +25,31 @@ func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String
   let drilled: [AvailabilityReport.Outage] = report.outages.filter { $0.drill == true }
   lines += outageLines(real, label: drilled.isEmpty ? "" : "outside drills: ", on: canvas)
   if !drilled.isEmpty { lines += [""] + outageLines(drilled, label: "in drills: ", on: canvas) }
+  lines += uncertainLines(report.uncertain ?? [], on: canvas)
   return lines.joined(separator: "\n") + "\n"
+}
+
+private func uncertainLines(_ periods: [UncertainPeriod], on canvas: Canvas) -> [String] {
+  guard !periods.isEmpty else { return [] }
+  var table = Table("START", ">DURATION", "", "CAUSE")
+  for period in periods {
+    table.add(
+      Cell("\(period.from)"),
+      Cell(Duration.seconds(period.seconds).readable, .warning),
+      Cell(period.until == nil ? "ongoing" : "", .warning),
+      Cell(period.cause)
+    )
+  }
+  let heading: String = "  \(counted(periods.count, "uncertain period")), in which clients may not have been served"
+  return ["", heading, ""] + table.lines(on: canvas).map { "  \($0)" }
+}
+
+private func originText(_ outage: AvailabilityReport.Outage) -> String {
+  switch outage.origin {
+  case "people": "operator"
+  case "software" where outage.planned: "automatic"
+  default: outage.origin
+  }
 }
 
 /// A summary of some outages, and their table.
@@ -46,7 +70,7 @@ private func outageLines(_ outages: [AvailabilityReport.Outage], label: String =
       Cell(Duration.seconds(outage.seconds).readable, outage.isHandover || outage.drill == true ? .plain : .warning),
       outage.until == nil
         ? Cell("ongoing", .bad) : Cell(outage.planned ? "planned" : outage.riddenThrough == true ? "hiccup" : ""),
-      Cell(outage.origin == "people" ? "operator" : outage.origin, outage.origin == "unknown" ? .faint : .plain),
+      Cell(originText(outage), outage.origin == "unknown" ? .faint : .plain),
       Cell(outage.cause)
     )
   }

@@ -66,6 +66,11 @@ struct SharedFailures: Hashable, Codable, Sendable {
   }
 }
 
+extension Group {
+  /// The probes that fail on all nodes together.
+  package var sharedProbes: [String] { probes.shared.names }
+}
+
 extension ProbeSpecification {
   /// Operators use a `file` probe to take a node out of service. Equal weights cancel out by themselves.
   fileprivate var canBeShared: Bool {

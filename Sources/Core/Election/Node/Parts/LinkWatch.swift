@@ -41,6 +41,8 @@ struct LinkWatch: Hashable, Codable, Sendable {
   /// The last of those in which a peer had answers.
   private var lonelyMisses: Int = 0
   private var lonelySince = Instant(nanoseconds: 0)
+  /// The times of the first and the latest miss that are blamed on this link.
+  private var missed: ClosedRange<Instant>?
   private var nextNote = Instant(nanoseconds: 0)
   private var quickRoundsLeft: Int = Self.quickRounds
   /// The rounds for which a failback still waits. Nil once the link has worked since the start or the carrier's return.
@@ -73,6 +75,11 @@ struct LinkWatch: Hashable, Codable, Sendable {
     return misses >= Self.quickRounds ? .unanswered : .alive
   }
 
+  var silence: LinkSilence? {
+    guard let missed, isSilent || lonelyMisses >= Self.missesForVerdict else { return nil }
+    return LinkSilence(interface: interface, period: missed, isCertain: isSilent && lonelyMisses > 0 && !load.isHigh)
+  }
+
   func isSilent(on peer: WireID, at now: Instant) -> Bool {
     reports.contains { $0.peer == peer && $0.note.state == .silent && now < $0.expires + Self.slowPace }
   }
@@ -82,6 +89,7 @@ struct LinkWatch: Hashable, Codable, Sendable {
     probation = Self.quickRounds
     quickRoundsLeft = Self.quickRounds
     lonelyMisses = 0
+    missed = nil
     reports = []
   }
 
@@ -158,6 +166,9 @@ struct LinkWatch: Hashable, Codable, Sendable {
 
   private mutating func miss(_ scene: Scene) -> Outcome {
     misses += 1
+    // If no peer has had answers for long, the network may just have been empty.
+    if lonelyMisses == 0, isSilent || misses > Self.quickRounds { missed = nil }
+    missed = min(missed?.lowerBound ?? scene.now, scene.now)...scene.now
     if lonelyMisses == 0 { lonelySince = scene.now }
     lonelyMisses = witness(at: scene.now) == nil ? 0 : lonelyMisses + 1
     if lonelyMisses >= Self.missesForVerdict, scene.now - lonelySince >= patience(scene) { isSilent = true }
@@ -174,6 +185,7 @@ struct LinkWatch: Hashable, Codable, Sendable {
     lastAnswerer = host
     isSilent = false
     misses = 0
+    missed = nil
     lonelyMisses = 0
     probation = nil
     quickRoundsLeft = Self.quickRounds

@@ -1,0 +1,62 @@
+// Decides what the probes and links of a master say about its clients: that they are down, or only that they may be.
+
+import Base
+import Election
+import Health
+
+/// The signs of trouble on this node.
+struct Symptoms {
+  let node: String
+  /// The first of the attempts that have failed in a row.
+  var firstFailures: [ProbeName: (time: Instant, isTimeout: Bool)] = [:]
+  /// The probes that fail on all nodes together, by group. They may test something that clients do not need.
+  var shared: [String: [String]] = [:]
+  /// The probes that find the service full, by group.
+  var full: [String: Set<String>] = [:]
+  var silences: [String: LinkSilence] = [:]
+
+  /// Returns the health without the shared failures.
+  func ownHealth(of group: String, _ health: GroupHealth) -> GroupHealth {
+    shared[group].map { health.leavingOut($0) } ?? health
+  }
+
+  func deadLink(of group: String) -> Uncertainties.Sign? {
+    guard let link = silences[group], link.isCertain else { return nil }
+    return (link.period.lowerBound, OutageCause(.environment, "the link of \(link.interface) is silent on \(node)"))
+  }
+
+  func failure(of group: String, _ health: GroupHealth, at now: Instant) -> Uncertainties.Sign? {
+    guard let fault = health.fault, let outcome = fault.outcome, let index = health.index(of: fault.name) else {
+      return nil
+    }
+    let since: Instant = start(of: health.probes[index].specification, in: group) ?? now
+    return (since, OutageCause(.software, "probe \(fault.name) fails on \(node): \(outcome)"))
+  }
+
+  /// Returns why the clients may not be served.
+  func uncertainty(of group: String, _ health: GroupHealth, at now: Instant) -> Uncertainties.Sign? {
+    if let link = silences[group], !link.isCertain {
+      return (link.period.lowerBound, OutageCause(.environment, "\(node) gets no answers on \(link.interface)"))
+    }
+    if full[group]?.contains(where: { health.index(of: $0) != nil }) == true {
+      return (now, OutageCause(.software, "the service is full on \(node)"))
+    }
+    for probe in health.probes where probe.state == .failing {
+      let name: String = probe.specification.name
+      let since: Instant = start(of: probe.specification, in: group) ?? now
+      if shared[group]?.contains(name) == true {
+        return (since, OutageCause(.unknown, "probe \(name) fails on all nodes"))
+      }
+      if case .weight = probe.specification.consequence {
+        return (since, OutageCause(.software, "weighted probe \(name) fails on master \(node)"))
+      }
+    }
+    return nil
+  }
+
+  /// An attempt that timed out was not served from its beginning.
+  private func start(of probe: ProbeSpecification, in group: String) -> Instant? {
+    guard let first = firstFailures[ProbeName(group: group, probe: probe.name)] else { return nil }
+    return first.isTimeout ? first.time - probe.timeout : first.time
+  }
+}
