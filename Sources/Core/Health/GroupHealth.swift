@@ -210,6 +210,19 @@ package struct GroupHealth: Hashable, Codable, Sendable {
   /// Returns the effective priority without the deductions for probes that are not passing.
   package func priorityIfPassing(base: Int) -> Int { min(max(probes.reduce(base) { $0 + $1.gain }, 1), 254) }
 
+  /// Whether a stall has delayed the verdict of a probe that has not passed since.
+  package var excusesStall: Bool {
+    probes.indices.contains {
+      probes[$0].judgement.hasExcusedStall && probes[$0].state == .passing
+        && probes[$0].specification.consequence != .ignore
+    }
+  }
+
+  /// Whether a probe would notice that a hook has stopped the service, or has not started it yet.
+  package var testsService: Bool {
+    probes.contains { $0.specification.kind.testsService || $0.specification.kind.asksRole }
+  }
+
   /// The probes that are not passing, in the order of the configuration.
   package var faults: [ProbeFault] { probes.compactMap(\.fault) }
 

@@ -62,7 +62,7 @@ package struct RiseFall: Hashable, Codable, Sendable {
   /// When the latest attempt ended, if a stall has excused it.
   package private(set) var stalledAt: Duration?
   /// Whether a stall has excused an attempt since the last success.
-  private var hasExcusedStall: Bool = false
+  package private(set) var hasExcusedStall: Bool = false
   /// The warning, if any, of the latest attempt that succeeded or found a role.
   package private(set) var warning: String?
 

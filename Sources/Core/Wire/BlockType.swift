@@ -83,6 +83,8 @@ enum BlockType: UInt8, CaseIterable {
   case sessions = 55
   /// The sender's service is full.
   case full = 59
+  /// Why the sender's service may be down although no probe has that verdict.
+  case doubts = 68
   /// Whether frames reach the sender, which is master.
   case reception = 60
   /// The hooks of the sender's last mastership changed nothing on other hosts.

@@ -80,6 +80,8 @@ extension ByteWriter {
       }
     }
     if record.isFull { writeBlock(BlockType.full.rawValue) { _ in } }
+    let doubts: UInt8 = (record.excusesStall ? 1 : 0) | (record.awaitsHook ? 2 : 0)
+    if doubts != 0 { writeBlock(BlockType.doubts.rawValue) { $0.write(doubts) } }
     if record.dampedSeconds > 0 { writeBlock(BlockType.damped.rawValue) { $0.write(record.dampedSeconds) } }
   }
 
@@ -224,7 +226,7 @@ extension ByteReader {
       return record.role != nil
     case .awaitsReturn: record.awaitsReturn = true
     case .awaitsCloud: record.awaitsCloud = true
-    case .recheck, .rechecked, .restarting, .keeping, .damped, .full: return readHealth(type, into: &record)
+    case .recheck, .rechecked, .restarting, .keeping, .damped, .doubts, .full: return readHealth(type, into: &record)
     case .resumes, .lasting, .servesOn, .fenced, .reception, .hookless: return readIncumbency(type, into: &record)
     }
     return true
@@ -233,6 +235,10 @@ extension ByteReader {
   private mutating func readHealth(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .full: record.isFull = true
+    case .doubts:
+      guard let flags = read(UInt8.self) else { return false }
+      record.excusesStall = flags & 1 != 0
+      record.awaitsHook = flags & 2 != 0
     case .restarting: record.isRestarting = true
     case .keeping:
       guard let term = read(UInt64.self), let flags = read(UInt8.self) else { return false }

@@ -25,6 +25,9 @@ extension HeartbeatCodec {
     return WireID(rawValue: UInt32(bigEndian: datagram.loadUnaligned(fromByteOffset: 16, as: UInt32.self)))
   }
 
+  /// The key that a datagram names, which is not authenticated.
+  package static func keyID(of datagram: UnsafeRawBufferPointer) -> UInt8? { datagram.count > 5 ? datagram[5] : nil }
+
   /// The marks of every heartbeat of a cluster to one of its nodes.
   package static func marks(cluster: UInt64, receiver: WireID) -> [HeartbeatMark] {
     [

@@ -169,6 +169,6 @@ private func text(of step: RideThroughStep) -> String {
   case .began(let time): "provisional for \(time.readable)"
   case .returned(let time): "returned" + (time.map { " after \($0.readable)" } ?? "")
   case .cutOff(let time): "this host was cut off for \(time.readable)"
-  case .final(let cause): "final, \(cause)"
+  case .final(let cause): "final, \(cause.word)"
   }
 }

@@ -43,7 +43,12 @@ extension ConfigurationReport {
           + "\(probeWait.readable)"
       )
     }
-    lines.append("Files       up to \(configuration.openFiles) file descriptors, limited by the service's LimitNOFILE=")
+    // Any host allows that many.
+    if configuration.openFiles > 1024 {
+      lines.append(
+        "Files       up to \(configuration.openFiles) file descriptors, limited by the service's LimitNOFILE="
+      )
+    }
     for group in groups { lines += [""] + group.lines(wait: probeWait, routes: routed.lines(of: group.settings)) }
     return lines
   }
@@ -57,7 +62,7 @@ extension ConfigurationReport {
       "Failover    host crash, power loss: outage of \(detection.outage.lowerBound.readable) to "
         + "\(detection.outage.upperBound.readable), plus a few ms to move the VIPs",
       "            agent killed: a few ms, because the guardian (watchdog process) notifies the peers",
-      "            stop, handover, failed probe, failback: immediate handover, without a detection delay",
+      "            stop, handover, failback, or once a probe has failed: immediate handover",
     ]
   }
 
@@ -125,10 +130,8 @@ extension ConfigurationReport.Lease {
       ]
     }
     return [
-      "Lease       a dead or hung master is fenced within \(latestAnswer.readable) of its last heartbeat, and "
-        + "no standby takes",
-      "            over before \(earliestTakeover.readable) (margin \(slack.readable)); a heartbeat may be "
-        + "\(margin.readable) late",
+      "Lease       a dead or hung master stops answering before a standby takes over",
+      "            a heartbeat may be \(margin.readable) late",
       "            if agent and guardian both die, the kernel removes the VIPs within \(lifetime.latestEnd.readable)",
     ]
   }
@@ -229,7 +232,7 @@ extension ConfigurationReport.Group {
     } else if mayFailEverywhere {
       lines.append(
         settings.whenAllFail == .keep
-          ? "  all fail  if the master hears other nodes and all are unhealthy too, the VIPs stay up"
+          ? "  all fail  the VIPs stay up if the master hears other nodes that are all unhealthy too; a lone master releases them"
           : "  all fail  if the service is unhealthy on every live node, the VIPs go down (when-all-fail: drop)"
       )
     }

@@ -101,7 +101,8 @@ struct DaemonOptions: ParsableArguments {
     do throws(ControlError) {
       return try body(client)
     } catch {
-      Terminal.complain(error.description, hint: error.hint)
+      let cause = SilentDaemon(error)
+      Terminal.complain(cause.text, hint: cause.hint)
       throw Exit.code(for: error)
     }
   }

@@ -36,8 +36,11 @@ struct Check: ParsableCommand {
   func run() throws {
     do throws(ConfigurationErrors) {
       let configuration = try Self.examine(file, node: node, withoutKey: withoutKey)
-      Terminal.complain(configuration.warnings.map(\.description))
       let report = ConfigurationReport(configuration, tick: NodeConfiguration.kernelTick)
+      let count: Int = configuration.warnings.count
+      let verdict: String = "\(file) is valid\(count == 0 ? "" : ", with " + counted(count, "warning"))."
+      Terminal.write(([verdict] + FailoverSummary(report).lines).joined(separator: "\n") + "\n\n")
+      Terminal.complain(configuration.warnings.map(\.description))
       Terminal.write(report.lines.joined(separator: "\n") + "\n")
       guard strict, !configuration.warnings.isEmpty else { return }
       Terminal.complain("\(counted(configuration.warnings.count, "warning")), which --strict treats as errors")

@@ -48,7 +48,8 @@ struct Diagnose: ParsableCommand {
         if let cause = refused.cause(until: try client.status()) { diagnosis.add(.warning, cause.text, cause.advice) }
       }
     } catch {
-      diagnosis.add(.bad, error.description, error.hint)
+      let cause = SilentDaemon(error)
+      diagnosis.add(.bad, cause.text, cause.hint)
     }
     let config: String = config ?? LocalConfiguration.path(of: status)
     do throws(ConfigurationErrors) {

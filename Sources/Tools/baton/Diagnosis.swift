@@ -104,7 +104,9 @@ struct Diagnosis {
       let worst: Duration = .milliseconds(lateness.worstMilliseconds)
       let tolerated: Duration = .milliseconds(lateness.toleratedMilliseconds)
       let text: String = "\(node.name)'s agent has been up to \(worst.readable) late"
-      guard lateness.isClose, node.role != .witness else {
+      // A fixed timeout would cost the fast failover, and gains nothing within the range of the adaptive one.
+      let isCovered: Bool = adapts && worst < usual
+      guard lateness.isClose, !isCovered, node.role != .witness else {
         add(.good, text)
         continue
       }

@@ -128,7 +128,7 @@ func `what is wrong with a rhythm is said with its place and a way out`(keys: St
       "            then nothing changes while the rest of the rule holds: http or port",
       "            after flapping it is held down for 2 s, doubled each time up to 60 s",
       "  require   a node is eligible while this passes: http or port",
-      "  all fail  if the master hears other nodes and all are unhealthy too, the VIPs stay up",
+      "  all fail  the VIPs stay up if the master hears other nodes that are all unhealthy too; a lone master releases them",
     ]
   )
 }

@@ -74,12 +74,11 @@ func `a probe's failure has the effect that its weight allows`(
                   later for ten minutes after a stall, unless `heartbeat.timeout` is set
       Failover    host crash, power loss: outage of 81 ms to 181 ms, plus a few ms to move the VIPs
                   agent killed: a few ms, because the guardian (watchdog process) notifies the peers
-                  stop, handover, failed probe, failback: immediate handover, without a detection delay
-      Lease       a dead or hung master is fenced within 179 ms of its last heartbeat, and no standby takes
-                  over before 181 ms (margin 2 ms); a heartbeat may be 72 ms late
+                  stop, handover, failback, or once a probe has failed: immediate handover
+      Lease       a dead or hung master stops answering before a standby takes over
+                  a heartbeat may be 72 ms late
                   if agent and guardian both die, the kernel removes the VIPs within 3.7 s
       Safety      available: a network partition can cause split brain, with a master on each side
-      Files       up to 136 file descriptors, limited by the service's LimitNOFILE=
 
       Group web
         VIP       192.0.2.10/24 on eth0
@@ -95,7 +94,7 @@ func `a probe's failure has the effect that its weight allows`(
         probe     port: TCP 127.0.0.1:5432, every 500 ms
                   fails within 1.6 s on errors, within 2.1 s on timeouts
                   then the group moves from alpha to beta
-        all fail  if the master hears other nodes and all are unhealthy too, the VIPs stay up
+        all fail  the VIPs stay up if the master hears other nodes that are all unhealthy too; a lone master releases them
       """
   )
 }

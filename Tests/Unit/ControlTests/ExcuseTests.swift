@@ -68,6 +68,54 @@ import Testing
     #expect(statusText(stats.status, on: Canvas()).contains("the service on alpha is full"))
   }
 
+  @Test(arguments: ["alpha", "beta"], ["none", "hook", "postponed hook", "cloud", "gateway", "peer"])
+  func `a master that clients may not reach is not called healthy`(node: String, cause: String) {
+    var status = pair { web in
+      web.probes[0].consequence = "weight -10"
+      switch cause {
+      case "hook": web.nodes[0].awaitsHook = true
+      case "postponed hook":
+        web.probes = []
+        web.rideThrough = RideThroughReport(limit: .seconds(3), provisionalFor: "beta", barred: nil, hooksWait: true)
+      case "cloud": web.nodes[0].awaitsCloud = true
+      case "gateway":
+        web.probes[0].kind = "gateway"
+        web.nodes[0].probes[0].outcome = "timeout"
+      case "peer":
+        web.probes[0].peers = ProbePeersReport(
+          rule: "either",
+          verdict: node == "alpha" ? .failing : .passing,
+          found: []
+        )
+        if node == "beta" { web.nodes[0].found = [PeerProbeReport(name: "http", outcome: "timeout")] }
+      default: break
+      }
+    }
+    status.node = node
+    #expect(Headline(status).title == (cause == "none" ? "Healthy" : "Degraded"))
+  }
+
+  @Test(arguments: ["fail", "keep", nil] as [String?], [true, false])
+  func `keeping a full service is suggested where it would help`(setting: String?, isFull: Bool) {
+    let status = pair { web in
+      web.probes[0].whenFull = setting
+      web.probes[0].full = isFull
+    }
+    let helps = isFull && setting == "fail"
+    #expect(statusText(status, on: Canvas()).contains("`when-full: keep` on probe http") == helps)
+  }
+
+  @Test(arguments: [(1, "key 2"), (2, "another secret for it")])
+  func `a peer with another key is not called dead`(key: Int, own: String) {
+    var status = pair { _ in }
+    status.nodes[0].keyIDs = [2]
+    status.nodes[1].state = .dead
+    status.nodes[1].refusedKeyID = key
+    let text = statusText(status, on: Canvas())
+    #expect(text.contains("beta sends key \(key), but this node has \(own);"))
+    #expect(!text.contains("dead"))
+  }
+
   @Test func `a peer's excuse is not called healthy`() {
     let headline = Headline(pair { $0.nodes[1].excusesFailure = true })
     #expect(headline.title == "Degraded")

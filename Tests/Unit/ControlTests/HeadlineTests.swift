@@ -77,10 +77,14 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `advice to set a timeout says that it ends the adaptation`(adapts: Bool) {
+  func `a timeout is advised only for stalls to which it does not adapt`(adapts: Bool) {
     var status = Samples.status
     status.nodes[0].lateness = LatenessReport(worst: .milliseconds(60), tolerated: .milliseconds(70))
     var diagnosis = Diagnosis()
+    diagnosis.takeLateness(status, usual: .seconds(3), adapts: adapts)
+    #expect((diagnosis.items.first?.advice == nil) == adapts)
+    status.nodes[0].lateness = LatenessReport(worst: .seconds(4), tolerated: .milliseconds(70))
+    diagnosis = Diagnosis()
     diagnosis.takeLateness(status, usual: .seconds(3), adapts: adapts)
     #expect(diagnosis.items.first?.advice?.contains("no longer adapts") == adapts)
   }

@@ -140,7 +140,10 @@ struct DrillRunTests {
   func notesALossOfItsOwnNode(node: String) throws {
     let site = try FakeSite(web: "preempt: false")
     (site.localNode, site.options.faults) = (node, [.loss])
-    #expect(try site.run().notes.isEmpty == (node == "beta"))
+    let report = try site.run()
+    let loss = try #require(report.steps.first { $0.action == "loss" })
+    #expect(loss.measurements.isEmpty == (node == "alpha"))
+    #expect(report.lines.joined().contains("Not measured: the outage") == (node == "alpha"))
   }
 
   @Test func findsTwoHolders() throws {

@@ -56,6 +56,8 @@ extension Group {
     record.failedHooks = HookSet().with(staleProbe: !probes.stale.isEmpty)
     record.isFull = !probes.full.isEmpty || !primary.fullProbes.isEmpty
     record.isRestarting = probes.reprieves.isActive
+    record.excusesStall = probes.health.excusesStall
+    record.awaitsHook = isMaster && context.hooks.isRunning && !settings.hooks.isEmpty && !probes.health.testsService
     if ineligibility?.isOfProbe == true, mayKeep(context) {
       record.keeping = KeepingRecord(lastTerm: ownership.record.masterTerm, isEntitled: isEntitledToKeep)
     }

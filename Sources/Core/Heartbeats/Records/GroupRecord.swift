@@ -109,6 +109,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var isRestarting: Bool = false
   /// Whether the sender's service is full. Only the status uses it.
   package var isFull: Bool = false
+  /// Whether a stall has delayed the verdict of a probe that has not passed since. Only the status uses it.
+  package var excusesStall: Bool = false
+  /// Whether a hook runs on this master of a group in which no probe tests the service. Only the status uses it.
+  package var awaitsHook: Bool = false
   /// Nil unless the sender is unhealthy, and would hold the group if all other nodes were too.
   package var keeping: KeepingRecord?
   /// For how many more seconds the sender's failback is damped.

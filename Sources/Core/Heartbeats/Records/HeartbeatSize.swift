@@ -84,6 +84,7 @@ extension GroupRecord {
     if recheck != nil { size += Self.blockSize + 4 }
     if rechecked != nil { size += Self.blockSize + 4 }
     if isFull { size += Self.blockSize }
+    if excusesStall || awaitsHook { size += Self.blockSize + 1 }
     if isRestarting { size += Self.blockSize }
     if keeping != nil { size += Self.blockSize + 9 }
     if dampedSeconds > 0 { size += Self.blockSize + 2 }

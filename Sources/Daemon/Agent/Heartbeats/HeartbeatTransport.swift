@@ -36,6 +36,7 @@ final class HeartbeatTransport {
 
   /// The keys, and which one signs the heartbeats to each peer.
   private(set) var keys: KeyChoice
+  private(set) var refusedKeys = RefusedKeys(nodes: [])
   /// The socket of each heartbeat path. Any thread may send on them.
   var sockets: [HeartbeatSocket] { paths.map(\.socket) }
 
@@ -76,6 +77,7 @@ final class HeartbeatTransport {
   /// Updates the peers' addresses and the keys.
   func reconfigure(_ settings: ClusterSettings, _ keys: KeyRing) {
     codec.keys = keys
+    refusedKeys = RefusedKeys(nodes: settings.nodes.map { WireID(name: $0.name) })
     self.keys = KeyChoice(keys, nodes: settings.nodes.map { WireID(name: $0.name) })
     for path in paths.indices {
       paths[path].peers = settings.nodes.map { node in
@@ -115,10 +117,12 @@ final class HeartbeatTransport {
       guard !receiver.refuses(try codec.header(of: datagram)) else { return }
       let heartbeat: Heartbeat = try codec.decode(datagram)
       if keys.hear(heartbeat) { connections?.noteChange() }
+      refusedKeys.forget(heartbeat.sender)
       receiver.receive(heartbeat)
     } catch {
       if error == .unknownKey || error == .badMAC, let sender = HeartbeatCodec.sender(of: datagram) {
         keys.noteRefusal(of: sender)
+        if let key = HeartbeatCodec.keyID(of: datagram) { refusedKeys.note(key, of: sender, at: BootClock.now) }
       }
       refused[error, default: 0] += 1
     }

@@ -87,6 +87,10 @@ final class LocalNode {
       snapshot.signingKeys[session.node] =
         effects.transport.keys.ring(for: session.id, among: driver.peers).signingID
     }
+    for session in driver.peers where !session.isAlive {
+      let key: UInt8? = effects.transport.refusedKeys.key(of: session.id, at: snapshot.node.time)
+      snapshot.refusedKeys[session.node] = key
+    }
     snapshot.measurements.lateness = driver.lateness
     guard let host else { return snapshot }
     for part in host.parts { part.report(to: &snapshot) }

@@ -3,6 +3,8 @@
 import Base
 import Control
 import Election
+import Health
+import Settings
 
 struct ExcuseAccount {
   let group: GroupStatus
@@ -19,6 +21,13 @@ struct ExcuseAccount {
 
   private func completing(probe: ProbeReport) -> ProbeReport {
     var probe: ProbeReport = probe
+    if let own = group.health.probes.first(where: { $0.specification.name == probe.name }) {
+      let specification: ProbeSpecification = own.specification
+      let allowsKeep: Bool = specification.kind.fullnessEndpoint != nil && specification.peers != .either
+      if allowsKeep, !group.settings.virtualAddresses.isEmpty { probe.whenFull = specification.whenFull.rawValue }
+      // The attempts after an excused one count, but the verdict still comes later than `baton check` says.
+      if own.judgement.hasExcusedStall, own.state == .passing { probe.excuse = ExcuseReport(.stall) }
+    }
     // The election remembers a full service for some seconds, but its clients have left with the VIPs.
     let hasClients: Bool = group.state == .master
     probe.full = hasClients && group.fullProbes.contains(probe.name)

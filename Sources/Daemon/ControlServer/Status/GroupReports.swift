@@ -29,7 +29,7 @@ extension Snapshot {
       priority: group.settings.priorities[settings.here] ?? 0,
       effectivePriority: group.effectivePriority,
       virtualAddresses: addresses(of: group),
-      reason: "\(group.reason.marking(missing: missingInterfaces))",
+      reason: group.reason.marking(missing: missingInterfaces).inRetrospect,
       since: wallClock(group.since),
       preempt: group.settings.preempt,
       safety: group.settings.vrrp == nil ? group.settings.safety.rawValue : "vrrp",
@@ -271,7 +271,8 @@ extension Snapshot {
     )
     report.standsByUnhealthy = record.map { $0.state == .fault && $0.keeping?.isEntitled == true }
     report.full = record.map { $0.isFull && $0.state == .master }
-    report.excusesFailure = record?.isRestarting
+    report.excusesFailure = record.map { $0.isRestarting || $0.excusesStall }
+    report.awaitsHook = record?.awaitsHook
     report.failbackDampedSeconds = record.flatMap { $0.dampedSeconds > 0 ? Int($0.dampedSeconds) : nil }
     return report
   }

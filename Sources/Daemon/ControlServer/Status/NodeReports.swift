@@ -40,6 +40,7 @@ extension Snapshot {
     )
     peer.fileReplacedOn = node.replacedFiles[index]
     peer.unansweredEchoes = session.isAlive ? unansweredEchoes[name] : nil
+    peer.refusedKeyID = refusedKeys[index].map { Int($0) }
     return peer
   }
 

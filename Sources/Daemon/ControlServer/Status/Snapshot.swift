@@ -25,6 +25,8 @@ package struct Snapshot: Sendable {
   package var refusals: [String: UInt64] = [:]
   /// The id of the key that signs for each live peer, by its position.
   package var signingKeys: [Int: UInt8] = [:]
+  /// The id of the key for which the heartbeats of a peer are refused, by its position.
+  package var refusedKeys: [Int: UInt8] = [:]
   /// The node's own addresses that do not work.
   package var ownAddresses: [IPAddress: OwnAddresses.Fault] = [:]
   /// The paths to peers on which this host's kernel refuses to send heartbeats.

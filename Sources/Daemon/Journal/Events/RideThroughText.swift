@@ -26,7 +26,7 @@ extension RideThroughStep {
     case .returned(let time?):
       ["node": node, "phase": "returned", "tookMilliseconds": "\(time.nanoseconds / 1_000_000)"]
     case .cutOff(let time): ["node": node, "phase": "cut-off", "tookMilliseconds": "\(time.nanoseconds / 1_000_000)"]
-    case .final(let cause): ["node": node, "phase": "final", "cause": cause.rawValue]
+    case .final(let cause): ["node": node, "phase": "final", "cause": cause.word]
     }
   }
 }
@@ -35,8 +35,13 @@ extension RideThroughStep.Cause {
   fileprivate func sentence(about node: String) -> String {
     switch self {
     case .timeout: "\(node) was not back and healthy in time"
-    case .declined: "\(node) has rebooted, is unhealthy, is stopping or is in maintenance"
-    case .moved: "this node has let go of the group, or is in maintenance"
+    case .declined(.stopping): "\(node) is stopping"
+    case .declined(.restarted): "\(node) has restarted, and has kept no connections"
+    case .declined(.oldRelease): "the release on \(node) has no ride-through"
+    case .declined(.ineligible(let code)):
+      "\(node) is back, but not eligible (\(Reason.text(code: code) ?? "unknown cause"))"
+    case .declined(.gaveUp): "\(node) is back, but has given up the group and its connections"
+    case .moved: "this node is giving up the group"
     case .reloaded: "a reload has changed the group"
     case .barred:
       "the agent on \(node) has died \(CrashLimit.deaths) times within \(CrashLimit.window.readable), "

@@ -68,7 +68,19 @@ extension GroupReport {
         + "so moves for it wait; the likely cause is the clients' load, or a hook that restarts the service"
       list.add(pattern.clearsAt == nil ? .warning : .notice, text)
     }
-    return list
+    return list + fullnessAdvice
+  }
+
+  /// Suggests `when-full: keep` for a probe that a full service fails, or may have failed on one master after another.
+  private var fullnessAdvice: [Finding] {
+    let followers: [String] = (failurePatterns ?? []).map(\.probe)
+    let failing: [String] = nodes.filter { $0.full == true }.compactMap { serviceFailure(on: $0)?.name }
+    let suspects = Set<String>(followers + failing)
+    return probes.filter { $0.whenFull == "fail" && $0.consequence != "ignore" }.compactMap { probe in
+      guard probe.full == true || suspects.contains(probe.name) else { return nil }
+      let text: String = "with `when-full: keep` on probe \(probe.name), a full service keeps its VIPs and its clients"
+      return Finding(severity: .notice, text: text)
+    }
   }
 
   /// How long the failures that follow the VIP hold a failback; nil if there are none.

@@ -16,7 +16,7 @@ extension GroupReport {
     }
     for note in handoverOnly?.notes ?? [] { list.add(.warning, "\(note): \(Self.sameFile)") }
     list.add(.exposed, failoverProblem, isForecast: true)
-    list += excuseFindings(on: node)
+    list += excuseFindings(on: node) + readinessFindings(on: node)
     list += serviceWarnings + nodes.flatMap { memberFindings($0, isHere: $0.node == node) }
     if Set(nodes.compactMap(\.eligible)) == [false], manualStandbys.isEmpty {
       let result: String? = servers.first.map {

@@ -61,7 +61,7 @@ extension StatusReport {
   private func peerFindings(_ peer: NodeReport) -> [Finding] {
     let name: String = peer.name
     var list: [Finding] = []
-    list.add(.warning, trouble(of: peer))
+    list.add(.warning, refusedKeyNote(peer) ?? trouble(of: peer))
     for path in peer.paths {
       let isSilent: Bool = peer.state == .alive && (path.state == .down || path.state == .unknown)
       let problem: String? = path.problem ?? (isSilent ? "no heartbeats received" : nil)
@@ -110,6 +110,14 @@ extension StatusReport {
     guard let drift = peer.clockDriftPartsPerMillion, drift.magnitude > 5_000 else { return nil }
     let rate: String = "\((drift.magnitude / 1_000).rounded() / 10) % \(drift > 0 ? "faster" : "slower")"
     return "the clock of \(name) runs \(rate) than the local one; more than 1 % makes leases unsafe"
+  }
+
+  /// Says why a peer that is running is not heard.
+  private func refusedKeyNote(_ peer: NodeReport) -> String? {
+    guard let key = peer.refusedKeyID, let own = nodes.first(where: \.isHere)?.keyIDs else { return nil }
+    let list: String = own.map { "key \($0)" }.joined(separator: " and ")
+    return "\(peer.name) sends key \(key), but this node has \(own.contains(key) ? "another secret for it" : list); "
+      + "copy the current key file to the node that lacks it, and run `baton reload` there"
   }
 
   /// That a node lacks a key with which others would sign. A key further down is only the first step of a rotation.

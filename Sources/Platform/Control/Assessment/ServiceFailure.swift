@@ -3,7 +3,7 @@
 
 extension ProbeReport {
   /// The other kinds watch the host.
-  fileprivate var asksService: Bool { !["interface", "gateway", "file", "disk"].contains(kind) }
+  var asksService: Bool { !["interface", "gateway", "file", "disk"].contains(kind) }
 
   /// Whether it may stand for something else: a script with a weight is often an operator's preference flag.
   fileprivate var isSecondary: Bool { consequence == "ignore" || kind == "exec" && consequence.hasPrefix("weight") }

@@ -47,7 +47,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
   package var effectivePriority: Int
   /// The addresses that move together.
   package var virtualAddresses: [VirtualAddressReport]
-  /// Why the reporting node is in its state, as the journal says it.
+  /// Why the reporting node entered its state.
   package var reason: String
   /// Since when it is in that state.
   package var since: Timestamp
@@ -212,8 +212,10 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var failbackDampedSeconds: Int? = nil
   /// Whether it would take the group although all nodes are unhealthy; nil when it is not heard.
   @Nullable package var standsByUnhealthy: Bool? = nil
-  /// Whether a hook's grace or `debounce` excuses a failure there; nil when it is not heard.
+  /// Whether a stall, a hook's grace or `debounce` excuses a failure there; nil when it is not heard.
   @Nullable package var excusesFailure: Bool? = nil
+  /// Whether it is master, a hook runs there, and no probe tests the service; nil when it is not heard.
+  @Nullable package var awaitsHook: Bool? = nil
   /// Whether its service is full; nil when it is not heard.
   @Nullable package var full: Bool? = nil
   /// The connections that it still serves as former master; nil when it does not drain.
@@ -352,6 +354,8 @@ package struct ProbeReport: Codable, Hashable, Sendable {
   @Nullable package var peers: ProbePeersReport?
   /// Why its latest failure does not move the group; nil if no failure is being excused.
   @Nullable package var excuse: ExcuseReport? = nil
+  /// Its `when-full`; nil where `keep` is not allowed.
+  @Nullable package var whenFull: String? = nil
   /// Whether the service turns the probe away because it is full; nil from a daemon before 0.5.0.
   @Nullable package var full: Bool? = nil
 

@@ -183,6 +183,8 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var conflictingKeyIDs: [Int]? = nil
   /// The key with which the reporting node signs what it sends there; nil for itself, and for a node that is not alive.
   @Nullable package var signingKeyID: Int? = nil
+  /// The key for which heartbeats in its name are being refused; nil while it is alive or nothing arrives.
+  @Nullable package var refusedKeyID: Int? = nil
   /// How late its agent has been; nil when it is not alive or does not say.
   @Nullable package var lateness: LatenessReport? = nil
   /// The interfaces on which it answers ARP but no echo request; nil when there is none, or it is not alive.

@@ -107,11 +107,8 @@ package struct DrillRun {
       report.steps += steps
       report.totalOutage = tally.add(readings, sawReturn: steps.last?.failure?.cause != .host)
       report.failure = report.steps.compactMap(\.failure).first
-      if trial.fault == .loss, trial.master == site.localNode {
-        report.notes.append(
-          "\(trial.master) reaches no successor until its own VIPs expire, so the outage and hung connections of "
-            + "\(quoted(trial.description)) are not a client's. Measure that step from another host."
-        )
+      if runner.isClientLost {
+        report.notMeasured.append("the outage of \(quoted(trial.description)), which only another host can measure")
       }
       if report.steps.suffix(2).allSatisfy({ !$0.successors.isEmpty }) {
         report.notes += planner.heldFailbacks(after: trial)

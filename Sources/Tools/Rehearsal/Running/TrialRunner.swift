@@ -13,6 +13,9 @@ struct TrialRunner {
   let budget: Duration?
   let earlierSteps: [DrillReport.Step]
 
+  /// A lost node reaches no successor until its own VIPs expire, so a client on it does not see what others see.
+  var isClientLost: Bool { trial.fault == .loss && trial.master == site.localNode }
+
   /// The return follows whatever becomes of the first step.
   ///
   /// - Returns: The two steps, and the client's readings across both.
@@ -44,7 +47,7 @@ struct TrialRunner {
       try master.undo()
       _ = site.mark(trial.groups + trial.others, for: trial.returnTime)
     }
-    return ([first, second], site.client.readings)
+    return ([first, second], isClientLost && first.failure == nil ? readings(skipping: earlier) : site.client.readings)
   }
 
   private func readings(skipping counts: [Int]) -> [Reading] {
@@ -101,7 +104,14 @@ struct TrialRunner {
     } else {
       step.connections = connections ?? site.client.closeConnections()
     }
-    record(judge, readings(skipping: earlier), in: &step, beforeFault: isReturn || trial.fault == nil ? nil : before)
+    let isMeasured: Bool = isReturn || !isClientLost || step.failure != nil
+    if !isMeasured { step.connections = DrillReport.Connections() }
+    record(
+      judge,
+      isMeasured ? readings(skipping: earlier) : [],
+      in: &step,
+      beforeFault: isReturn || trial.fault == nil ? nil : before
+    )
     site.console.say("  " + step.summary)
     return (step, view)
   }

@@ -61,7 +61,8 @@ extension DrillReport {
 
 extension DrillReport.Step {
   var summary: String {
-    failure.map { "failed: \($0.message)" } ?? "longest gap \(outageMilliseconds.readableMilliseconds)"
+    if let failure { return "failed: \(failure.message)" }
+    return measurements.isEmpty ? "not measured" : "longest gap \(outageMilliseconds.readableMilliseconds)"
   }
 }
 

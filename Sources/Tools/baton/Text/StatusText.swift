@@ -124,6 +124,7 @@ private func stateCell(_ node: NodeReport) -> Cell {
 }
 
 private func livenessCell(_ node: NodeReport) -> Cell {
+  if node.refusedKeyID != nil { return Cell("other key", .bad) }
   if node.maintenance { return Cell(node.isHere ? "local, maintenance" : "\(node.state), maintenance", .warning) }
   if node.isHere { return Cell("local", .good) }
   return switch node.state {

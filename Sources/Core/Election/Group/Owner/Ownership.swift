@@ -127,6 +127,14 @@ struct Ownership: Hashable, Codable, Sendable {
     return peers.report(of: node, context).map { $0.state == .master || $0.awaitsReturn } ?? true
   }
 
+  private static func refusal(of node: Int, _ peers: PeerTable, _ context: Context) -> RideThroughStep.Refusal {
+    if context.peers[node].death == .shutdownNotice { return .stopping }
+    if !context.peers[node].knowsRideThrough { return .oldRelease }
+    if peers[node].hasRestarted { return .restarted }
+    guard let record = peers.report(of: node, context), !record.isEligible else { return .gaveUp }
+    return .ineligible(record.reason)
+  }
+
   /// Makes this stand-in the owner if the time is up, the owner will not return or this node is in maintenance.
   ///
   /// - Parameter offeredTo: The node to which the group is being handed over.
@@ -136,7 +144,10 @@ struct Ownership: Hashable, Codable, Sendable {
       return makeFinal(.reloaded, settings, &pass)
     }
     guard offeredTo != owner else { return }
-    guard Self.mayReturn(owner, peers, pass.context) else { return makeFinal(.declined, settings, &pass) }
+    guard Self.mayReturn(owner, peers, pass.context) else {
+      let refusal: RideThroughStep.Refusal = Self.refusal(of: owner, peers, pass.context)
+      return makeFinal(.declined(refusal), settings, &pass)
+    }
     guard !pass.context.isInMaintenance else { return makeFinal(.moved, settings, &pass) }
     if current.graceEnds == nil, pass.now < current.deadline, pass.context.peers[owner].isAlive, !peers[owner].isDeaf {
       let wait: Duration = Self.grace(pass.context) + (peers[owner].hasRestarted ? Self.muteness(settings) : .zero)

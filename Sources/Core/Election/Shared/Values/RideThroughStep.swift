@@ -11,17 +11,35 @@ package enum RideThroughStep: Hashable, Sendable {
   case final(Cause)
 
   /// Why a move is final.
-  package enum Cause: String, Hashable, Sendable, CaseIterable {
+  package enum Cause: Hashable, Sendable {
     /// The old master was not back and eligible in time.
     case timeout
-    /// The old master is alive but does not ask for the group back: it has rebooted, is unhealthy, is stopping or is in
-    /// maintenance.
-    case declined
+    /// The old master is alive but does not ask for the group back.
+    case declined(Refusal)
     /// The successor has let go of the group, or is about to.
     case moved
     /// A reload has changed the group.
     case reloaded
     /// The old master's agent has died too often.
     case barred
+
+    /// The `cause` field of the event.
+    package var word: String {
+      switch self {
+      case .timeout: "timeout"
+      case .declined: "declined"
+      case .moved: "moved"
+      case .reloaded: "reloaded"
+      case .barred: "barred"
+      }
+    }
+  }
+
+  /// Why the old master does not ask for the group back.
+  package enum Refusal: Hashable, Sendable {
+    case stopping, restarted, oldRelease
+    /// Carries the code of the `Reason` in its heartbeat.
+    case ineligible(UInt8)
+    case gaveUp
   }
 }

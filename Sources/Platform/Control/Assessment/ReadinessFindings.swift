@@ -1,0 +1,36 @@
+// Findings about a master that clients may not reach, although it is eligible and its own probes of the service pass.
+
+extension GroupReport {
+  /// - Parameter node: The reporting node.
+  func readinessFindings(on node: String) -> [Finding] {
+    var list: [Finding] = []
+    for member in nodes where member.state == .master {
+      let isPostponed: Bool = rideThrough?.hooksWait == true && !probes.contains(where: \.asksService)
+      if member.awaitsHook == true || isPostponed {
+        list.add(.warning, "the hooks on \(member.node) have not finished, and no probe shows that its service is up")
+      }
+      // A provider that fails has its own finding.
+      if member.awaitsCloud == true, member.providerFails != true {
+        list.add(.warning, "the cloud has not yet confirmed that it sends clients to \(member.node)")
+      }
+      for probe in probes where probe.consequence.hasPrefix("weight") {
+        list.add(.warning, pathFailure(of: probe, on: member, seenFrom: node))
+      }
+    }
+    return list
+  }
+
+  /// A failure on the way to a master, whose `weight` has not moved the group.
+  private func pathFailure(of probe: ProbeReport, on member: GroupNodeReport, seenFrom node: String) -> String? {
+    let fails = { (results: [PeerProbeReport]) -> Bool in
+      results.contains { $0.name == probe.name && !["passed", "unknown"].contains($0.outcome) }
+    }
+    if fails(member.probes) {
+      guard ["gateway", "interface"].contains(probe.kind) else { return nil }
+      return "probe \(probe.name) fails on master \(member.node), so clients may not reach it"
+    }
+    guard let peers = probe.peers, peers.rule == "either" else { return nil }
+    let isUnreached: Bool = member.node == node ? peers.verdict == .failing : fails(member.found ?? [])
+    return isUnreached ? "probe \(probe.name) fails from another node to master \(member.node)" : nil
+  }
+}
