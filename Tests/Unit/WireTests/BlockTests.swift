@@ -350,6 +350,17 @@ func `a role reads back, and has the size that is planned for it`(history: RoleE
   #expect(try blocks(of: [record]).count == record.encodedSize)
 }
 
+@Test(arguments: [1, 2, 3] as [UInt8])
+func `doubts about a service share one block`(flags: UInt8) throws {
+  var record = plainRecord()
+  record.excusesStall = flags & 1 != 0
+  record.awaitsHook = flags & 2 != 0
+  let bytes: [UInt8] = block(1, plain + block(68, [flags]))
+  #expect(try blocks(of: [record]) == bytes)
+  #expect(try read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+}
+
 @Test func `a full service is an empty block`() throws {
   var record = plainRecord()
   record.isFull = true

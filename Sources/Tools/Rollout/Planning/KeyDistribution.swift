@@ -62,16 +62,6 @@ struct KeyDistribution {
     return "\(sender.node) sends key \(id), but \(receiver.node) has \(listed(names))"
   }
 
-  private static func mismatch(_ sender: (node: String, keys: StoredKeys), _ receiver: (node: String, keys: StoredKeys))
-    -> String?
-  {
-    guard let key = sender.keys.keys.first, !receiver.keys.keys.contains(key) else { return nil }
-    let ids: [UInt8] = receiver.keys.keys.map(\.id)
-    let list: String =
-      ids.contains(key.id) ? "another secret for it" : ids.map { "key \($0)" }.joined(separator: " and ")
-    return "\(sender.node) sends key \(key.id), but \(receiver.node) has \(list)"
-  }
-
   /// What has to be written before a host can run a file; nil for nothing.
   func key(for host: HostState, _ file: ClusterFile) throws(RolloutError) -> Step.Key? {
     let path: String = host.place.keyPath(file.keyFile)
