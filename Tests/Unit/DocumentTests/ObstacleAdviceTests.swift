@@ -39,7 +39,7 @@ import Testing
     let waits: [TakeoverObstacle] = [.lastMaster(until: time), .drainer, .turn(at: time), .missingReport, .rivalClaim]
     var all: [Obstacle] = [
       .masterHeard(by: "gamma"), .noMajority(reachable: 1, nodes: 3, needed: 2), .noArbiter, .abstaining, .listening,
-      .promotionHook, .election,
+      .promotionHook, .election, .removed(on: "alpha"),
     ]
     all += causes.map { Obstacle.ineligible($0) }
     all += waits.map { Obstacle.takeover($0) }

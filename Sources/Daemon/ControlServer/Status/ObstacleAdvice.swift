@@ -33,6 +33,7 @@ struct ObstacleAdvice {
     case .noArbiter: "\(node) has no majority without etcd, whose vote is unavailable."
     case .abstaining: "\(node) has no majority, and does not vote because it started with a changed list of nodes."
     case .ineligible(let ineligibility): "\(node) cannot take over: \(ineligibility)."
+    case .removed(let peer): "\(node) has an outdated file, and the newer one on \(peer) has none of these VIPs."
     case .listening: "\(node) is still listening for a master, as it does after a start or a link failure."
     case .takeover(.lastMaster): "\(node) waits for the last master, which still has the clients' connections."
     case .takeover(.drainer): "\(node) waits for a draining node, which still has connections."
@@ -53,6 +54,11 @@ struct ObstacleAdvice {
       withoutQuorum(unless: "Bring etcd or the other nodes back.", "replace `arbiter` with `safety: available`")
     case .abstaining: withoutQuorum(unless: "Start all nodes with the same file.", "set `safety: available`")
     case .ineligible(let ineligibility): repair(of: ineligibility)
+    case .removed(let peer):
+      (
+        "Install the file of \(peer) on \(node) and run `baton reload`. A reload of the old file serves the old VIPs.",
+        "The old VIPs may belong to other hosts by now."
+      )
     case .listening, .takeover, .promotionHook, .election: Self.waiting
     }
   }
@@ -114,6 +120,11 @@ extension Snapshot {
     let advice = ObstacleAdvice(group: group.settings.name, node: settings.node.name)
     return group.obstacles.map { (obstacle: Obstacle) -> ObstacleReport in
       guard case .ineligible(let cause) = obstacle else { return advice.report(obstacle) }
+      if cause == .notParticipating, let peer = node.replacedFiles[settings.here],
+        group.settings.identifyingAddresses.contains(where: { node.removedAddresses.contains($0) })
+      {
+        return advice.report(.removed(on: peer))
+      }
       return advice.report(.ineligible(cause.marking(missing: missingInterfaces)))
     }
   }

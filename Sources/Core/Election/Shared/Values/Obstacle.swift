@@ -12,6 +12,8 @@ package enum Obstacle: Hashable, Sendable {
   /// This node abstains until all nodes have the same list of voters, and there is no majority without it.
   case abstaining
   case ineligible(Ineligibility)
+  /// This node is outdated, and the newer file has none of the group's VIPs.
+  case removed(on: String)
   /// The node listens for a master, as it does after a start or after a link has returned.
   case listening
   case takeover(TakeoverObstacle)
