@@ -39,6 +39,8 @@ enum BlockType: UInt8, CaseIterable {
   case drainLoss = 20
   /// An outage that the sender has measured. In a heartbeat, as often as needed.
   case outage = 24
+  /// A time in which the sender may not have served its clients, laid out like `outage`.
+  case uncertain = 67
   /// How many of the group's addresses the sender has no BGP session for.
   case unrouted = 32
   /// The sender takes the group only by a manual handover.
@@ -81,10 +83,16 @@ enum BlockType: UInt8, CaseIterable {
   case sessions = 55
   /// The sender's service is full.
   case full = 59
+  /// Why the sender's service may be down although no probe has that verdict.
+  case doubts = 68
   /// Whether frames reach the sender, which is master.
   case reception = 60
   /// The hooks of the sender's last mastership changed nothing on other hosts.
   case hookless = 61
   /// Whether the sender gets answers on the link of a VIP.
   case link = 62
+  /// Whether the sender's file is outdated. In a heartbeat.
+  case standing = 63
+  /// The sender has replaced the receiver's file. In a heartbeat.
+  case replacement = 64
 }

@@ -80,6 +80,8 @@ extension ByteWriter {
       }
     }
     if record.isFull { writeBlock(BlockType.full.rawValue) { _ in } }
+    let doubts: UInt8 = (record.excusesStall ? 1 : 0) | (record.awaitsHook ? 2 : 0)
+    if doubts != 0 { writeBlock(BlockType.doubts.rawValue) { $0.write(doubts) } }
     if record.dampedSeconds > 0 { writeBlock(BlockType.damped.rawValue) { $0.write(record.dampedSeconds) } }
   }
 
@@ -106,7 +108,7 @@ extension ByteWriter {
   }
 
   /// Writes each span as its family and its first and last address.
-  private mutating func write(_ addresses: AddressSpans) {
+  mutating func write(_ addresses: AddressSpans) {
     for span in addresses.spans {
       write(span.lowerBound.family.rawValue)
       write(span.lowerBound)
@@ -166,7 +168,7 @@ extension ByteReader {
   private mutating func readValue(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .group: return false
-    case .arbiter, .host, .outage, .link: break
+    case .arbiter, .host, .outage, .uncertain, .link, .standing, .replacement: break
     case .failedHooks:
       guard let bits = read(UInt16.self) else { return false }
       record.failedHooks = HookSet(bits: bits)
@@ -224,7 +226,7 @@ extension ByteReader {
       return record.role != nil
     case .awaitsReturn: record.awaitsReturn = true
     case .awaitsCloud: record.awaitsCloud = true
-    case .recheck, .rechecked, .restarting, .keeping, .damped, .full: return readHealth(type, into: &record)
+    case .recheck, .rechecked, .restarting, .keeping, .damped, .doubts, .full: return readHealth(type, into: &record)
     case .resumes, .lasting, .servesOn, .fenced, .reception, .hookless: return readIncumbency(type, into: &record)
     }
     return true
@@ -233,6 +235,10 @@ extension ByteReader {
   private mutating func readHealth(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .full: record.isFull = true
+    case .doubts:
+      guard let flags = read(UInt8.self) else { return false }
+      record.excusesStall = flags & 1 != 0
+      record.awaitsHook = flags & 2 != 0
     case .restarting: record.isRestarting = true
     case .keeping:
       guard let term = read(UInt64.self), let flags = read(UInt8.self) else { return false }
@@ -285,7 +291,7 @@ extension ByteReader {
   }
 
   /// Reads spans, up to a family that is none; nil when there is none, or one is cut short or ends before it begins.
-  private mutating func readAddresses() -> AddressSpans? {
+  mutating func readAddresses() -> AddressSpans? {
     var spans: [ClosedRange<IPAddress>] = []
     while let family = read(UInt8.self).flatMap(IPAddress.Family.init(rawValue:)) {
       guard let first = readAddress(family), let last = readAddress(family), first <= last else { return nil }

@@ -37,6 +37,8 @@ struct Diagnosis {
         !outage.isUncertain || status.findings.contains { $0.severity >= .exposed && !down.isDisjoint(with: $0.groups) }
       add(isBad ? .bad : .warning, outage.lines.joined(separator: "\n"))
     }
+    let obstacles: [String] = status.groups.obstacleLines
+    if !obstacles.isEmpty { add(.bad, obstacles.joined(separator: "\n")) }
     let uptime = Duration.milliseconds(status.uptimeMilliseconds).readable
     add(.good, "batond \(status.version) is running, uptime \(uptime)")
     for finding in outage?.remaining(status.findings) ?? status.findings {
@@ -102,7 +104,9 @@ struct Diagnosis {
       let worst: Duration = .milliseconds(lateness.worstMilliseconds)
       let tolerated: Duration = .milliseconds(lateness.toleratedMilliseconds)
       let text: String = "\(node.name)'s agent has been up to \(worst.readable) late"
-      guard lateness.isClose, node.role != .witness else {
+      // A fixed timeout would cost the fast failover, and gains nothing within the range of the adaptive one.
+      let isCovered: Bool = adapts && worst < usual
+      guard lateness.isClose, !isCovered, node.role != .witness else {
         add(.good, text)
         continue
       }
@@ -147,7 +151,8 @@ struct Diagnosis {
     at path: String,
     showsArguments: Bool = false
   ) {
-    guard own.fingerprint != other.fingerprint else { return add(.good, "\(path) is equivalent") }
+    let hasSameSafety: Bool = own.settings.quorumGroups == other.settings.quorumGroups
+    guard own.fingerprint != other.fingerprint || !hasSameSafety else { return add(.good, "\(path) is equivalent") }
     let lines = { (configuration: NodeConfiguration) -> [String] in
       let lines: [String] = ConfigurationReport(configuration).lines
       return showsArguments ? lines : ProgramArguments.hidden(in: lines, of: configuration)

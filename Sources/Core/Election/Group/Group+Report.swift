@@ -56,6 +56,8 @@ extension Group {
     record.failedHooks = HookSet().with(staleProbe: !probes.stale.isEmpty)
     record.isFull = !probes.full.isEmpty || !primary.fullProbes.isEmpty
     record.isRestarting = probes.reprieves.isActive
+    record.excusesStall = probes.health.excusesStall
+    record.awaitsHook = isMaster && context.hooks.isRunning && !settings.hooks.isEmpty && !probes.health.testsService
     if ineligibility?.isOfProbe == true, mayKeep(context) {
       record.keeping = KeepingRecord(lastTerm: ownership.record.masterTerm, isEntitled: isEntitledToKeep)
     }
@@ -108,6 +110,7 @@ extension Group {
       }
     var unheard: [Int] = []
     if case .native(let native) = election { unheard = native.unheardMasters(settings, peers, context) }
+    let isVacant: Bool = master == nil && router == nil && unheard.isEmpty && election.unknownHolder == nil
     return GroupStatus(
       settings: settings,
       state: publicState,
@@ -121,8 +124,10 @@ extension Group {
       since: since,
       gaps: addresses.availability.shortage(settings, context) == nil ? addresses.availability.reasons(settings) : [],
       hindrance: publicState == .backup ? ineligibility(context) : nil,
+      obstacles: isVacant ? obstacles(context) : [],
       claims: state.holding?.conflicts.list(settings.delivery.announcement, at: context.now) ?? [],
       unheardMasters: unheard,
+      unknownHolder: election.unknownHolder,
       missing: master.map { missingAddresses(of: $0, context) } ?? [:],
       unserved: master.flatMap { missingAddresses(on: $0, context) }?.named ?? AddressSpans(),
       heldFailbacks: master == nil && router == nil ? [] : heldFailbacks(from: master, context),

@@ -107,6 +107,7 @@ extension Node {
     let session = sessions[index]
     let said = session.timeOfWriting(heartbeat, at: turn.now)
     let answering = Instant(nanoseconds: heartbeat.echo)
+    compareFiles(heartbeat, from: session.node, &turn)
     hearAssignment(heartbeat, from: session, at: turn.now)
     if reconciliation.reviewAt != nil, heartbeat.groups.contains(where: { isUrgent($0, from: session) }) {
       reviewAssignment(&turn)
@@ -145,6 +146,7 @@ extension Node {
   mutating func noteStatus(of index: Int, since before: PeerStatus, _ turn: inout Turn) {
     let status = PeerStatus(sessions[index])
     guard status != before else { return }
+    if status.isAlive { hasHeardPeer = true }
     let node = sessions[index].node
     if status.isAlive, !before.isAlive { turn.outbox.journal(.peerAlive(node: name(of: sessions[index]))) }
     if before.isAlive, status.death == .shutdownNotice {

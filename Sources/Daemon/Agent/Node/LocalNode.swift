@@ -42,7 +42,7 @@ final class LocalNode {
       FlightLog.warmUp()
     }
     effects.transport.listen(driver)
-    effects.outages.note(routed: [], for: driver)
+    effects.outages.start(for: driver)
     isRealtime = opened?.isRealtime ?? false
     if let opened { host?.start(on: opened, for: driver) }
     driver.handleTogether([.host(.keys(effects.transport.keys.ring.tags)), .start])
@@ -86,6 +86,10 @@ final class LocalNode {
     for session in driver.peers where session.isAlive {
       snapshot.signingKeys[session.node] =
         effects.transport.keys.ring(for: session.id, among: driver.peers).signingID
+    }
+    for session in driver.peers where !session.isAlive {
+      let key: UInt8? = effects.transport.refusedKeys.key(of: session.id, at: snapshot.node.time)
+      snapshot.refusedKeys[session.node] = key
     }
     snapshot.measurements.lateness = driver.lateness
     guard let host else { return snapshot }

@@ -29,7 +29,7 @@ extension Snapshot {
       priority: group.settings.priorities[settings.here] ?? 0,
       effectivePriority: group.effectivePriority,
       virtualAddresses: addresses(of: group),
-      reason: "\(group.reason.marking(missing: missingInterfaces))",
+      reason: group.reason.marking(missing: missingInterfaces).inRetrospect,
       since: wallClock(group.since),
       preempt: group.settings.preempt,
       safety: group.settings.vrrp == nil ? group.settings.safety.rawValue : "vrrp",
@@ -52,6 +52,8 @@ extension Snapshot {
     report.warnings += distantVoters(of: group)
     let checked: [LinkReport] = links(of: group)
     report.links = checked
+    report.unknownHolder = group.unknownHolder?.description
+    report.obstacles = obstacles(of: group)
     report.warnings += checked.filter { $0.state == .silent }.map { $0.silence(on: settings.node.name) }
     report.healthPort = healthPorts[WireID(name: name)]
     if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }
@@ -186,7 +188,7 @@ extension Snapshot {
 
   /// Describes the missing votes and their consequence; empty if none is missing.
   private func missingVotes(in group: GroupStatus) -> [String] {
-    guard let votes = group.votes else { return [] }
+    guard let votes = group.votes else { return group.missingQuorum(in: settings) }
     let names = { (answer: VoteStatus.Answer) in
       votes.others.filter { $0.answer == answer }.map { self.settings.nodes[$0.node].name }
     }
@@ -269,7 +271,8 @@ extension Snapshot {
     )
     report.standsByUnhealthy = record.map { $0.state == .fault && $0.keeping?.isEntitled == true }
     report.full = record.map { $0.isFull && $0.state == .master }
-    report.excusesFailure = record?.isRestarting
+    report.excusesFailure = record.map { $0.isRestarting || $0.excusesStall }
+    report.awaitsHook = record?.awaitsHook
     report.failbackDampedSeconds = record.flatMap { $0.dampedSeconds > 0 ? Int($0.dampedSeconds) : nil }
     return report
   }

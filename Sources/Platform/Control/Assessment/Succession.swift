@@ -97,9 +97,13 @@ extension GroupReport {
   }
 
   /// Whether the master, or the successor of a master that stops, would have no majority without a node.
-  package func needsVote(of node: String) -> Bool {
+  ///
+  /// - Parameter leaving: Other voters that may stop at any time. The node that would serve still counts its own vote.
+  package func needsVote(of node: String, leaving: Set<String> = []) -> Bool {
     guard let master else { return false }
-    return votes?.hasMajority(for: master == node ? nextMaster?.node : master, without: node) == false
+    let candidate: String? = master == node ? nextMaster?.node : master
+    let absent: Set<String> = leaving.filter { $0 != candidate }
+    return votes?.hasMajority(for: candidate, without: absent.union([node])) == false
   }
 
   /// The forecast, if the failure of one serving node would take VIPs down.
@@ -159,6 +163,7 @@ extension StatusReport {
       return "if one of \(count) nodes fails now, the others get its clients once the routers drop its route"
         + (group.usesBGP ? " (after a power failure, that takes the hold time)" : "")
     }
+    if group.unknownHolder != nil { return "a takeover waits until the VIP stops answering" }
     if group.heartbeatsBlocked == true {
       return "heartbeats are blocked: a takeover waits until the VIP stops answering"
     }

@@ -47,7 +47,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
   package var effectivePriority: Int
   /// The addresses that move together.
   package var virtualAddresses: [VirtualAddressReport]
-  /// Why the reporting node is in its state, as the journal says it.
+  /// Why the reporting node entered its state.
   package var reason: String
   /// Since when it is in that state.
   package var since: Timestamp
@@ -70,6 +70,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var availabilityTarget: Double?
   /// Whether the VIPs answer pings though no master is heard; nil from an agent that does not ping them.
   @Nullable package var heartbeatsBlocked: Bool?
+  /// The MAC address of the unknown host to which the node leaves the VIPs, since it has heard no peer yet.
+  @Nullable package var unknownHolder: String? = nil
   /// Its TCP connections; nil where they are not reset.
   @Nullable package var connections: ConnectionsReport?
   /// Its health port on the reporting node; nil where it has none.
@@ -97,6 +99,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var failurePatterns: [FailurePatternReport]? = nil
   /// The VIP interfaces that the reporting node checks; nil from a daemon before 0.5.0.
   @Nullable package var links: [LinkReport]? = nil
+  /// Empty while a host is known to serve the group; nil from a daemon before 0.5.0.
+  @Nullable package var obstacles: [ObstacleReport]? = nil
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.
@@ -208,8 +212,10 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var failbackDampedSeconds: Int? = nil
   /// Whether it would take the group although all nodes are unhealthy; nil when it is not heard.
   @Nullable package var standsByUnhealthy: Bool? = nil
-  /// Whether a hook's grace or `debounce` excuses a failure there; nil when it is not heard.
+  /// Whether a stall, a hook's grace or `debounce` excuses a failure there; nil when it is not heard.
   @Nullable package var excusesFailure: Bool? = nil
+  /// Whether it is master, a hook runs there, and no probe tests the service; nil when it is not heard.
+  @Nullable package var awaitsHook: Bool? = nil
   /// Whether its service is full; nil when it is not heard.
   @Nullable package var full: Bool? = nil
   /// The connections that it still serves as former master; nil when it does not drain.
@@ -348,6 +354,8 @@ package struct ProbeReport: Codable, Hashable, Sendable {
   @Nullable package var peers: ProbePeersReport?
   /// Why its latest failure does not move the group; nil if no failure is being excused.
   @Nullable package var excuse: ExcuseReport? = nil
+  /// Its `when-full`; nil where `keep` is not allowed.
+  @Nullable package var whenFull: String? = nil
   /// Whether the service turns the probe away because it is full; nil from a daemon before 0.5.0.
   @Nullable package var full: Bool? = nil
 

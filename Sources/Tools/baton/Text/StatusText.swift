@@ -46,6 +46,7 @@ private func opening(_ report: StatusReport, _ headline: Headline, verbose: Bool
       + canvas.paint(" (Baton \(report.version), uptime \(uptime)\(details))", .faint)
   ]
   lines += headline.lines.map { canvas.paint($0, headline.severity == .notice ? .good : headline.severity.style) }
+  lines += report.groups.obstacleLines
   if report.isOfWitness {
     lines.append(canvas.paint("witness: votes, but holds no VIPs", .faint))
   } else if verbose, let lease = report.lease {
@@ -123,6 +124,7 @@ private func stateCell(_ node: NodeReport) -> Cell {
 }
 
 private func livenessCell(_ node: NodeReport) -> Cell {
+  if node.refusedKeyID != nil { return Cell("other key", .bad) }
   if node.maintenance { return Cell(node.isHere ? "local, maintenance" : "\(node.state), maintenance", .warning) }
   if node.isHere { return Cell("local", .good) }
   return switch node.state {
