@@ -237,6 +237,12 @@ test-drill: $(if $(PACKAGE),,deb)
 	etc/dev/install-dependencies systemd
 	Tests/System/Rehearsal/run $(SUITE) $(or $(PACKAGE),.build/baton_*.deb) "$(CASES)"
 
+## Compares headlines and `baton report` with a client, through ten operations and faults. Takes four minutes.
+test-history: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
+	etc/dev/install-dependencies package
+	etc/dev/install-dependencies systemd
+	Tests/System/History/run $(SUITE) $(PROGRAMS)
+
 ## Runs the Ansible role against a pair.
 test-ansible: $(if $(PACKAGE),,deb)
 	etc/dev/install-dependencies ansible
