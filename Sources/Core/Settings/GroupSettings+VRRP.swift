@@ -10,6 +10,12 @@ extension GroupSettings {
   /// The interfaces whose carriers matter to it; some may be named twice.
   package var watchedInterfaces: [String] { virtualAddresses.map(\.interface) + (vrrp?.interface.map { [$0] } ?? []) }
 
+  /// The VIPs for which a silent link lowers the rank. VRRP's advertisements check their own interface.
+  package var checkedAddresses: [VirtualAddress] {
+    guard supports(.announce), priorities.count(where: { $0 != nil }) > 1 else { return [] }
+    return virtualAddresses.filter { !untracked.contains($0) && $0.interface != vrrpInterface }
+  }
+
   /// The addresses in its advertisements: those of the first one's family, unless they are left out.
   package var advertisedAddresses: [IPAddress] {
     guard let vrrp, let family = virtualAddresses.first?.address.family else { return [] }

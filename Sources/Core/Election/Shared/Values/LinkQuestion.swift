@@ -2,15 +2,6 @@
 // Docs/Design/Detection.md#silent-links
 
 import Base
-import Settings
-
-extension GroupSettings {
-  /// The VIPs for which a silent link lowers the rank. VRRP's advertisements check their own interface.
-  package var checkedAddresses: [VirtualAddress] {
-    guard supports(.announce), priorities.count(where: { $0 != nil }) > 1 else { return [] }
-    return virtualAddresses.filter { !untracked.contains($0) && $0.interface != vrrpInterface }
-  }
-}
 
 /// One round of ARP requests or neighbour solicitations on an interface.
 package struct LinkQuestion: Hashable, Codable, Sendable {
