@@ -143,7 +143,7 @@ import Testing
     ]
     for text in texts { #expect(try failure { try cluster.apply(text) }.kind == .failed) }
     cluster["beta"].put(Array("1 \(String(repeating: "ab01", count: 16))\n".utf8), at: "/etc/baton/key")
-    #expect(try failure { try cluster.apply(new) }.message.contains("key files"))
+    #expect(try failure { try cluster.apply(new) }.message.contains("would not hear each other"))
     #expect(cluster.changes == 0)
   }
 
