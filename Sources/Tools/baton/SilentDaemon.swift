@@ -19,7 +19,7 @@ struct SilentDaemon {
     let names: [String] = Self.awaitedNames(in: path)
     guard !names.isEmpty, RunningProcess.all().contains(where: { ["batond", "baton-witness"].contains($0.name) })
     else { return }
-    text = "the agent is waiting: this host is called \(quoted(HostName.current)), but no node in \(path) is"
+    text = "the agent cannot start: this host is called \(quoted(HostName.current)), but no node in \(path) is"
     hint = "rename the host to \(alternatives(names)), or add `node: NAME` to the file and restart the service"
   }
 
