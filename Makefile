@@ -93,14 +93,14 @@ check:
 	etc/dev/lint-test
 	etc/dev/run-tests-test
 	etc/dev/house-test
-	etc/dev/election-order-test
+	etc/dev/source-order-test
 	etc/packaging/release-test
 	etc/dev/test-all-test
 	Tests/System/runner-test
 	! git grep -E 'swift"?,? "?build' -- Makefile .ci etc Tests | grep -v 'build-system.*native'
 	git apply --check Tests/System/Upgrade/next-release.patch
 	etc/dev/house
-	etc/dev/election-order
+	etc/dev/source-order
 
 ## Runs the fast tests, with real daemons in network namespaces.
 # Those are all but the slow ones of Tests/lanes.txt, and those of Tests/scripts.txt. To run some: etc/run-tests PATTERN.
