@@ -61,7 +61,7 @@ final class HostEffects {
     refusals = ClientHolds(.refusing, kernel, services.journal)
     drains = HostDrains(kernel, connections, services.journal)
     healthPorts = HealthPorts(services.journal)
-    providers = HostProviders(kernel, connections, services)
+    providers = HostProviders(kernel, connections, services.journal, hookLoop: services.hookLoop)
     programs = HostPrograms(services.journal)
     parts = [
       programs, neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers, conntrack,
@@ -208,12 +208,5 @@ final class HostEffects {
     for part in parts { part.configure(settings) }
     // Peers and paths may have changed. The next heartbeats produce new death notices.
     obituaries.removeAll()
-  }
-}
-
-extension NIOLoopBound {
-  /// Schedules `work` with the value on the value's event loop. Any thread may call this.
-  func execute(_ work: @escaping @Sendable (Value) -> Void) {
-    eventLoop.execute { work(value) }
   }
 }

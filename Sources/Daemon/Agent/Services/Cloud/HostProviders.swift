@@ -15,10 +15,14 @@ final class HostProviders: HostService {
   private var service: ProviderService?
   private let kernel: Kernel
   private let connections: ConnectionService
-  private let services: Services
+  private let journal: JournalService
+  private let hookLoop: any EventLoop
 
-  init(_ kernel: Kernel, _ connections: ConnectionService, _ services: Services) {
-    (self.kernel, self.connections, self.services) = (kernel, connections, services)
+  init(_ kernel: Kernel, _ connections: ConnectionService, _ journal: JournalService, hookLoop: any EventLoop) {
+    self.kernel = kernel
+    self.connections = connections
+    self.journal = journal
+    self.hookLoop = hookLoop
   }
 
   func start(on host: OpenedHost, for driver: NodeDriver) { configure(for: driver) }
@@ -69,10 +73,10 @@ final class HostProviders: HostService {
     let bound: NIOLoopBound<NodeDriver> = driver.bound
     let outlets = ProviderService.Outlets(
       leaseEnd: { [kernel] in kernel.deadline },
-      note: { [journal = services.journal] in journal.note(.provider(group: $0, $1)) },
+      note: { [journal] in journal.note(.provider(group: $0, $1)) },
       confirm: { [connections] in connections.notePlacement(of: $0, isConfirmed: $1) },
       tellNode: { news in bound.execute { $0.handle(.host(news)) } }
     )
-    return ProviderService(on: services.hookLoop, outlets)
+    return ProviderService(on: hookLoop, outlets)
   }
 }

@@ -16,7 +16,7 @@ import System
 import Wire
 
 /// Resets the connections that a move has broken. Any thread may use it.
-final class ConnectionService: Sendable {
+final class ConnectionService: ConnectionListReceiver, Sendable {
   /// A request to count the open connections that a drain still waits for.
   struct Census: Sendable {
     let addresses: [IPAddress]
@@ -33,19 +33,19 @@ final class ConnectionService: Sendable {
     var notices: [ConnectionNotice] = []
     var datagrams: [[UInt8]] = []
     /// Whether the peers or the configuration may have changed.
-    var hasChanged: Bool = false
+    var hasChanged = false
     /// Fulfilled when the thread has finished its work for the shutdown.
     var shutdown: EventLoopPromise<Void>?
-    var isSignalled: Bool = false
+    var isSignalled = false
   }
 
-  private let inbox = Mutex<Inbox>(Inbox())
+  private let inbox = Mutex(Inbox())
   private let doorbell = OwnedDescriptor(owning: eventfd(0, O_CLOEXEC | O_NONBLOCK))
-  private let results = Mutex<ConnectionCounts>(ConnectionCounts())
+  private let results = Mutex(ConnectionCounts())
   private let isRunning = Atomic<Bool>(false)
 
   /// The limit on queued datagrams. It fits the send windows of many peers, so only a flood reaches it.
-  private static let mostDatagrams: Int = 1024
+  private static let mostDatagrams = 1024
   /// How long a stopping agent waits for its last connection list to be acknowledged and its sockets to be aborted.
   private static let shutdownTimeout: Duration = .seconds(3)
   /// How long the cached view of the node is used. While the nodes' files differ, the groups change without an event.

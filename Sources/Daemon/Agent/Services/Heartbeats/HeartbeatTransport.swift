@@ -8,11 +8,12 @@ import Settings
 import System
 import Wire
 
-protocol HeartbeatReceiver: AnyObject {
-  /// Whether a datagram can be rejected by its header alone, before its authentication code is verified.
-  func refuses(_ header: HeartbeatHeader) -> Bool
-  /// Handles an authenticated heartbeat.
-  func receive(_ heartbeat: Heartbeat)
+/// Receives the connection lists, which share the heartbeats' sockets and keys.
+protocol ConnectionListReceiver: AnyObject {
+  /// Handles a datagram that has not been verified yet.
+  func receive(_ datagram: UnsafeRawBufferPointer)
+  /// Called when a peer's keys have changed.
+  func noteChange()
 }
 
 /// The sockets of all paths, and the keys that heartbeats are signed with. Used on the heartbeat loop only.
@@ -31,8 +32,8 @@ final class HeartbeatTransport {
   private var paths: [Path]
   private var codec: HeartbeatCodec
   private var refused: [HeartbeatCodec.Refusal: UInt64] = [:]
-  /// Receives the datagrams of connection lists, which arrive on the heartbeat sockets; nil for a witness.
-  var connections: ConnectionService?
+  /// Nil for a witness.
+  var connections: (any ConnectionListReceiver)?
 
   /// The keys, and which one signs the heartbeats to each peer.
   private(set) var keys: KeyChoice
@@ -50,7 +51,9 @@ final class HeartbeatTransport {
     on eventLoop: any EventLoop,
     sharing shared: SharedSockets? = nil
   ) throws(SystemError) {
-    (self.eventLoop, self.shared, cluster) = (eventLoop, shared, settings.clusterID)
+    self.eventLoop = eventLoop
+    self.shared = shared
+    cluster = settings.clusterID
     codec = HeartbeatCodec(keys: keys)
     self.keys = KeyChoice(keys, nodes: [])
     paths = []

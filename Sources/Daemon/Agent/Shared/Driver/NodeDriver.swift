@@ -34,6 +34,13 @@ extension EffectHandler {
   func didDecide(_ driver: NodeDriver) {}
 }
 
+protocol HeartbeatReceiver: AnyObject {
+  /// Whether a datagram can be rejected by its header alone, before its authentication code is verified.
+  func refuses(_ header: HeartbeatHeader) -> Bool
+  /// Handles an authenticated heartbeat.
+  func receive(_ heartbeat: Heartbeat)
+}
+
 /// Drives a node. Used on its event loop only.
 final class NodeDriver: HeartbeatReceiver {
   let eventLoop: any EventLoop
