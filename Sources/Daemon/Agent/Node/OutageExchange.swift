@@ -17,7 +17,7 @@ final class OutageExchange {
   private struct Outbox {
     var waiting: [(outage: MeasuredOutage, sent: Int)] = []
     /// Whether the last heartbeat had no room for the first waiting outage.
-    var isStuck: Bool = false
+    var isStuck = false
   }
 
   private let journal: JournalService
@@ -26,21 +26,22 @@ final class OutageExchange {
   private var outboxes: [String: Outbox] = [:]
   /// The IDs of recently received outages, used to ignore repeats.
   private var heard: [UInt64] = []
-  private var hasTimer: Bool = false
+  private var hasTimer = false
   /// The address families that have a BGP session.
   private var routed: Set<IPAddress.Family> = []
   /// The configured groups, with which a reload is compared.
   private var configured: [GroupSettings] = []
 
   /// How many times each outage is sent to a peer. At most `capacity` outages wait for one peer.
-  private static let repeats: Int = 8
-  private static let capacity: Int = 512
+  private static let repeats = 8
+  private static let capacity = 512
   /// How long outages are collected before they are published. This merges those of many groups, and omits the start of
   /// a service's outage if a handover ends it within that time.
   private static let pause: TimeAmount = .milliseconds(100)
 
   init(node: String, _ journal: JournalService) {
-    (ledger, self.journal) = (OutageLedger(node: node, at: BootClock.now), journal)
+    ledger = OutageLedger(node: node, at: BootClock.now)
+    self.journal = journal
   }
 
   // MARK: Measuring
@@ -121,7 +122,7 @@ final class OutageExchange {
     if !groups.isEmpty { setTimer(for: driver) }
   }
 
-  /// Records which groups a reload has added or renamed, so that their histories begin or go on.
+  /// Records which groups a reload has added or renamed. A new group starts a history, and a renamed one keeps its own.
   private func introduceGroups(of settings: ClusterSettings) {
     let former: [GroupSettings] = exchange(&configured, with: settings.groups)
     guard !former.elementsEqual(configured, by: { $0.name == $1.name }) else { return }
@@ -210,7 +211,8 @@ final class OutageExchange {
       var outbox = outboxes.removeValue(forKey: driver.settings.nodes[peer].name)
     else { return heartbeat }
     var heartbeat: Heartbeat = heartbeat
-    var (room, index): (Int, Int) = (Heartbeat.safeSize - heartbeat.encodedSize, 0)
+    var room: Int = Heartbeat.safeSize - heartbeat.encodedSize
+    var index = 0
     while index < outbox.waiting.count {
       let isWanted: Bool = isCurrent(outbox.waiting[index].outage)
       if isWanted {

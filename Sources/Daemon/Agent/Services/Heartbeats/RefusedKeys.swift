@@ -1,4 +1,4 @@
-// The keys with which peers sign in vain. Anybody can forge such a datagram, so only the status uses this.
+// The key IDs of peers' heartbeats that failed authentication. Anybody can forge them, so only the status uses this.
 
 import Base
 
@@ -6,7 +6,7 @@ struct RefusedKeys {
   private let nodes: [WireID]
   private var latest: [WireID: (key: UInt8, at: Instant)] = [:]
 
-  /// Longer than the pause between the heartbeats of a witness.
+  /// How long a refusal is remembered. This is longer than the heartbeat interval of a witness.
   private static let memory: Duration = .seconds(10)
 
   /// - Parameter nodes: Nothing is remembered of other senders.

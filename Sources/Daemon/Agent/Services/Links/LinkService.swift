@@ -1,5 +1,6 @@
-// Tells the node which links its heartbeats can bypass, and asks its questions there. The thread is its own, so that
-// neither a wait nor a large neighbour table delays a takeover. On a single network there is no thread and no socket.
+// Tells the node which links its heartbeats can bypass, and checks those links for it. The checks have their own
+// thread, so that neither a wait nor a large neighbour table delays a takeover. On a single network there is no thread
+// and no socket.
 
 import Base
 import Election
@@ -13,7 +14,7 @@ import System
 
 /// The host's side of link checks. Used on the heartbeat loop only.
 final class LinkService {
-  /// Locked on the thread only.
+  /// Only the service's thread takes this lock.
   private final class Worker: Sendable {
     let asker: Mutex<LinkAsker>
 
@@ -27,7 +28,7 @@ final class LinkService {
   private var layout = LinkLayout()
   private var reported: Set<String> = []
   /// Whether the sockets have failed. A reload tries again.
-  private var hasFailed: Bool = false
+  private var hasFailed = false
 
   init(_ journal: JournalService) { self.journal = journal }
 
@@ -36,7 +37,7 @@ final class LinkService {
     hasFailed = false
   }
 
-  /// Skips events about VIPs, which each refresh causes.
+  /// Ignores events about VIPs, because every refresh of a VIP causes one.
   func review(_ view: HostView, after events: [NetworkEvent], for driver: NodeDriver) {
     let isRelevant: Bool = events.contains { event in
       switch event {

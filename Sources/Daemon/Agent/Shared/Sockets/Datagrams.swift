@@ -74,7 +74,8 @@ final class PendingDatagramReader: ChannelDuplexHandler {
 
   /// - Parameter readPending: Reads and handles the pending datagrams, and returns their number.
   init(clock: @escaping () -> Instant = { BootClock.now }, readPending: @escaping () -> Int) {
-    (self.clock, self.readPending) = (clock, readPending)
+    self.clock = clock
+    self.readPending = readPending
   }
 
   func channelReadComplete(context: ChannelHandlerContext) { take(readPending(), besides: 1) }
