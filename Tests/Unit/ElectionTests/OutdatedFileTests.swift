@@ -8,7 +8,7 @@ import Testing
 @testable import Election
 
 extension SmallCluster {
-  /// Alpha crashes, and the others reload an edited file.
+  /// Node a crashes, and the others reload an edited file.
   fileprivate static func edited(nodes: Int = 2, _ edit: (inout ClusterSettings) -> Void = removeVIP) throws -> Self {
     var plan = Plan()
     plan.nodes = nodes
@@ -49,13 +49,13 @@ extension SmallCluster {
 private func removeVIP(_ file: inout ClusterSettings) { file.groups[0].virtualAddresses.removeLast() }
 
 @Suite struct OutdatedFileTests {
-  @Test(arguments: [false, true]) func `it gets no failback, but a handover`(isOld: Bool) throws {
+  @Test(arguments: [false, true]) func `it gets no failback, but maintenance moves the group`(isOld: Bool) throws {
     var cluster = try SmallCluster.edited { $0.groups[0].preempt = false }
     cluster[0].isOld = isOld
     cluster.boot(0)
     #expect(cluster.masters == [1])
-    #expect(cluster.olderFiles[0][0] == (isOld ? nil : "beta"))
-    #expect(cluster.olderFiles[1] == [0: "beta"])
+    #expect(cluster.olderFiles[0][0] == (isOld ? nil : "b"))
+    #expect(cluster.olderFiles[1] == [0: "b"])
     cluster.tell(1, .maintenance(on: true, until: nil))
     cluster.run(for: .seconds(1))
     #expect(cluster.masters == [0])
@@ -73,7 +73,7 @@ private func removeVIP(_ file: inout ClusterSettings) { file.groups[0].virtualAd
     let wanted = cluster.served(by: 1)
     let former = cluster[0].effects.count
     cluster.boot(0)
-    for case .addAddresses in cluster[0].effects[former...] { Issue.record("alpha has added a VIP") }
+    for case .addAddresses in cluster[0].effects[former...] { Issue.record("node a has added a VIP") }
     cluster.crash(1)
     #expect(cluster.served(by: 0) == wanted)
     cluster.boot(0)
@@ -103,7 +103,7 @@ private func removeVIP(_ file: inout ClusterSettings) { file.groups[0].virtualAd
     file.groups[0].preempt = false
     cluster.boot(1, with: file)
     cluster.boot(0)
-    #expect(cluster.olderFiles == [[0: "beta"], [0: "beta"]])
+    #expect(cluster.olderFiles == [[0: "b"], [0: "b"]])
   }
 
   @Test func `in a rollback by restarts, only the first node is outdated for a while`() throws {
@@ -114,7 +114,7 @@ private func removeVIP(_ file: inout ClusterSettings) { file.groups[0].virtualAd
     cluster.boot(0, with: old)
     cluster.crash(1)
     cluster.boot(1)
-    #expect(cluster.olderFiles == [[0: "beta"], [0: "beta"]])
+    #expect(cluster.olderFiles == [[0: "b"], [0: "b"]])
     cluster.boot(1, with: cluster.ownFile(of: 0, on: 1))
     #expect(cluster.olderFiles == [[:], [:]])
     #expect(cluster.served(by: 0).count == 4)
