@@ -154,12 +154,12 @@ extension ByteReader {
     )
     (record.grants, record.votes, record.hearsMaster) = (flags & 16 != 0, flags & 32 != 0, flags & 64 != 0)
     record.forwards = flags & 128 != 0
-    var typesRead: UInt64 = 0
+    var typesRead: UInt128 = 0
     while !isAtEnd {
       guard var block = readBlock() else { return nil }
       guard let type = BlockType(rawValue: block.type) else { continue }
-      guard typesRead & 1 << UInt64(type.rawValue) == 0, block.value.readValue(type, into: &record) else { return nil }
-      typesRead |= 1 << UInt64(type.rawValue)
+      guard typesRead & 1 << type.rawValue == 0, block.value.readValue(type, into: &record) else { return nil }
+      typesRead |= 1 << type.rawValue
     }
     return record
   }

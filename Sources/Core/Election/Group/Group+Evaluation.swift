@@ -35,7 +35,7 @@ extension Group {
     cancelUnneededHooks(&pass)
   }
 
-  private static let mostRounds: Int = 8
+  private static let mostRounds = 8
 
   /// Acts on the settled state. It runs once, after the last round, so that an intermediate state causes no route,
   /// ping, hook or event.
@@ -154,7 +154,8 @@ extension Group {
         decideKeeping(&pass)
       }
     if result == .settled, current != former {
-      (state, reason) = (.fault(current), .ineligible(current))
+      state = .fault(current)
+      reason = .ineligible(current)
       pass.tellPeers()
     }
     return result
@@ -190,7 +191,7 @@ extension Group {
   mutating func become(_ new: State, because reason: Reason, _ pass: inout Pass) {
     let former = publicState
     damping.note(reason, wasMaster: isMaster, isMaster: new.mastership != nil, isFault: isLoss(reason, pass.context))
-    // A master that gives up while it still hears nobody will never meet the master that could void its takeover.
+    // This master steps down while it is still isolated. No other master will annul its hook, so it does that itself.
     if state.mastership?.isUnwitnessed == true, !pass.context.peers.contains(where: \.isAlive) {
       hooks.annul(settings, pass.context)
     }

@@ -46,7 +46,8 @@ extension Group {
   }
 
   private func status(ofOffer offer: Handover, _ context: Context) -> OfferStatus {
-    let (successor, isManual): (Int, Bool) = (offer.peer, offer.cause == .operator)
+    let successor: Int = offer.peer
+    let isManual = offer.cause == .operator
     // The check is repeated because the successor's answer may be its first report since a reload. A manual handover
     // skips the handicap check, since the node that took the command has made it and `--force` may overrule it.
     if !offer.cause.isForced, let harm = loss(on: successor, inPlaceOf: context.here, isForced: isManual, context) {
@@ -164,7 +165,8 @@ extension Group {
   /// Records a failed offer. This node stays master for now, and may then ask another successor.
   mutating func failOffer(to successor: Int, because cause: String, _ pass: inout Pass) {
     abandonMove()
-    // The owner is asked again soon, since its hiccup may not have been over. So is a dead node, once it is heard.
+    // The owner gets another offer soon, since it may still have been in its hiccup. A dead node gets one as soon as it
+    // is heard again.
     let isOwner: Bool = ownership.record.owner == .peer(pass.context.ids[successor])
     let pause: Duration = isOwner ? Timing.handoverTimeout : .seconds(10)
     if pass.context.peers[successor].isAlive { peers[successor].refusedUntil = pass.now + pause }

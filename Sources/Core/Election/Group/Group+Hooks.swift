@@ -15,7 +15,8 @@ extension Group {
     hooks.notify(of: state, term: terms.current, reason: reason, settings, &pass)
   }
 
-  /// Runs a state hook that has waited for a move to be final, or for the end of a drain since it may stop the service.
+  /// Runs a postponed state hook. A hook waits until a move is final, or until a drain has ended, because it may stop
+  /// the service.
   mutating func notifyPostponedHook(_ pass: inout Pass) {
     guard isHolding || !isMaster && !delivery.keepsAddresses else { return }
     if hooks.notified != publicState, state.mastership?.hookRun == nil { notifyHook(of: publicState, &pass) }
@@ -26,7 +27,7 @@ extension Group {
   private mutating func waitForFinalMove(_ pass: inout Pass) -> Wait {
     guard settings.runHooks == .whenFinal else { return .over }
     if isMaster { return ownership.isProvisional ? .pending : .over }
-    // `init` has no hook, so the last one that ran still stands.
+    // `init` has no hook, so the last hook that ran is still in effect.
     if publicState == .initial { return .pending }
     if peers.masters(pass.context).contains(where: { ownership.isInvited(by: $0, peers, pass.context) }) {
       return .pending
@@ -42,8 +43,8 @@ extension Group {
     return pass.wait(for: .rideThrough, until: start + settings.rideThrough)
   }
 
-  /// Returns the run of the `master` hook that still stands after a drain or a hiccup. It is due again if another
-  /// node's may have run since.
+  /// Returns the run of the `master` hook that is still in effect after a drain or a hiccup. The hook must run again if
+  /// another node may have run its own since.
   func hookRunAtPromotion(_ context: Context) -> MasterHookRun? {
     guard hooks.notified == .master else { return nil }
     // A release has raised the term for the mastership that is about to begin.
@@ -122,7 +123,7 @@ extension Group {
     }
   }
 
-  /// Whether every other node will report a `master` hook of its own, so that a higher term alone needs no rerun.
+  /// Whether all other nodes report when they run their `master` hook. If so, a higher term alone causes no rerun.
   func hearsAllHooks(_ context: Context) -> Bool {
     settings.runHooks == .whenFinal
       && peers.members(of: settings, context).allSatisfy { context.peers[$0].isAlive && !peers[$0].hasRestarted }

@@ -71,7 +71,7 @@ extension Group {
     let yieldsNow = record.hasYielded && former?.hasYielded != true
     // A VIP that the peer could not serve until now may have been configured on that host by hand.
     let canServeMore = former.map { record.lacking < $0.lacking } ?? false
-    // A deaf master draws the neighbours to itself with each announcement.
+    // Each announcement of a deaf master points the neighbours' caches at it again.
     let hasAnnounced: Bool = peers[node].isDeaf && record.reception != former?.reception
     if isFirst || yieldsNow || canServeMore || hasAnnounced { state.updateMastership { $0.hasRival = true } }
     if yieldsNow, case .native = election, record.hooklessTerm == nil, settings.runHooks == .atOnce {

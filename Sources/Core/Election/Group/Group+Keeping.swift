@@ -7,8 +7,11 @@ import Heartbeats
 import Settings
 
 extension Group {
-  /// Whether a probe fails on this node, and it may hold the group all the same: all its failures are shared, or the
-  /// group is its own.
+  /// The probes that fail on all nodes together.
+  package var sharedProbes: [String] { probes.shared.names }
+
+  /// Whether this node may hold the group although a probe fails: all nodes share its failures, or it is the current or
+  /// the last master.
   private func isUnhealthyMember(_ context: Context) -> Bool {
     guard case .probeFailing? = probes.fault, settings.movesWhileUnhealthy, terms.current > 0,
       probes.ownHealth.isEligible || isMaster || wasLastMaster || ownership.isInterrupted
@@ -53,8 +56,8 @@ extension Group {
 
   // MARK: The master
 
-  /// Returns the unhealthy node to which this unhealthy master hands over: the old master that is back from a hiccup,
-  /// or else one for which a stop, the operator or the probes that are not shared speak.
+  /// Returns the unhealthy node to which this unhealthy master hands over. An old master that is back from a hiccup
+  /// comes first. Any other move needs a reason: a stop, the operator, or a failure that the nodes do not share.
   func unhealthySuccessor(for ineligibility: Ineligibility, _ context: Context) -> (Int, HandoverCause)? {
     guard probes.fault != nil, settings.movesWhileUnhealthy, !peers.hasEligibleNode(context) else { return nil }
     let returned: Int? = bestKeeper(context) {

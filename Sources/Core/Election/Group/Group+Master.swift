@@ -210,7 +210,7 @@ extension Group {
     return probes.recheck.prepareMove(of: id, for: occasion, to: successor, health, peers, &pass)
   }
 
-  /// Returns `.pending` while only failures that follow the VIP speak for a move.
+  /// Returns `.pending` while the only reasons for a move are failures that follow the VIP.
   /// Docs/Design/Election.md#a-failure-that-follows-the-vip
   private mutating func waitForFollowingFailure(_ occasion: Recheck.Occasion, before successor: Int, _ pass: inout Pass)
     -> Wait
@@ -231,7 +231,7 @@ extension Group {
     let successor: Int
     let cause: HandoverCause
     /// Whether the move rests on priorities, which a failing probe may have lowered.
-    var needsRecheck: Bool = false
+    var needsRecheck = false
   }
 
   /// Offers the group to a later primary, to a node that asks for it, or to one that serves clients better.

@@ -3,7 +3,7 @@
 extension Group {
   /// What keeps this node from taking a group that has no master. The list is never empty.
   func obstacles(_ context: Context) -> [Obstacle] {
-    // Advice that overrides the quorum would cause a split brain beside that master.
+    // If a peer hears a master, advice to override the quorum would cause a split brain.
     if let peer = peers.indices.first(where: { peers.report(of: $0, context)?.hearsMaster == true }) {
       return [.masterHeard(by: context.names[peer])]
     }

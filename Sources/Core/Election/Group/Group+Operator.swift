@@ -111,6 +111,7 @@ extension Group {
     if let refusal = refusalOfFormerPrimary(target, context) { return refusal }
     guard isHandoverOnly(target, context) || peers.report(of: target, context)?.awaitsOperator == true else {
       guard let waiting = peers.bestHandoverOnlySuccessor(context).map({ context.names[$0] }) else {
+        if election.ping?.isBlocked == true, let evidence = evidenceOfMaster(context) { return evidence }
         return "no live node is master of \(name), so there is nothing to hand over"
       }
       return "no live node is master of \(name); `baton handover \(name) --to \(waiting)` lets \(waiting) take over"

@@ -98,7 +98,7 @@ extension Group {
   mutating func reviewOwnerRecord(_ pass: inout Pass) {
     let hasMoved: Bool = !isMaster && isSucceeded(pass.context)
     if isHolding || hasMoved { ownership.isInterrupted = false }
-    // A release that no node has accepted is no move.
+    // The group has not moved until another node accepts the release.
     if hasMoved, ownership.isOwner, terms.current != terms.handedOver { ownership.record.owner = nil }
     if case .native = election, let mastership = state.mastership {
       ownership.record.masterTerm = terms.current

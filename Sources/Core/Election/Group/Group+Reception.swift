@@ -13,7 +13,7 @@ extension Group {
     return record.reception?.hadTraffic ?? record.servesOn?.hadTraffic ?? false
   }
 
-  /// Returns this master's report for a node that may be master too.
+  /// Returns what this master tells a possible second master about the frames that it receives.
   func reception(towards node: Int, _ context: Context) -> Reception? {
     guard let mastership = state.mastership, case .native = election, settings.priorities[node] != nil,
       peers[node].record?.state ?? .master == .master, let hadTraffic = context.peers[node].hadTraffic
@@ -47,7 +47,7 @@ extension Group {
       if !peers[node].isDeaf { announceAnew(pass.context) }
       peers[node].deafUntil = Instant(nanoseconds: .max)
     } else if let former = peers[node].deafUntil {
-      // Frames reach it again, and this node's heartbeats may be about to.
+      // The master receives frames again. It gets a second to hear this node's heartbeats too.
       let end: Instant = min(former, pass.now + .seconds(1))
       peers[node].deafUntil = pass.wait(for: .oneWayRival, until: end) == .over ? nil : end
     }
@@ -60,13 +60,13 @@ extension Group {
     if isMaster || peers.hasMaster(besides: master, pass.context) {
       return pass.wait(for: .oneWayRival, until: start + detection)
     }
-    // This node may be the one that is mute, so it takes over only where a second master does no harm.
+    // The fault may be that this node cannot send, so it takes over only if a second master does no harm.
     guard settings.rideThrough > .zero, settings.hooks.isEmpty, settings.delivery.provider == nil else {
       return .pending
     }
     guard settings.supports(.announce) else { return peers[master].record?.unrouted ?? 0 > 0 ? .over : .pending }
     guard pass.wait(for: .oneWayRival, until: start + max(detection * 2, .seconds(1))) == .pending else { return .over }
-    // These frames reach a master that only misses the heartbeats.
+    // A master that only misses the heartbeats receives these requests, which shows that it is not deaf.
     pass.emit(.askForOwners(group: id, settings.virtualAddresses))
     pass.wait(for: .oneWayRival, until: pass.now + detection)
     return .pending

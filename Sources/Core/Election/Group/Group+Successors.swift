@@ -52,8 +52,8 @@ extension Group {
     return Handicap(failures(node), master: failures(master))
   }
 
-  /// Whether a failback to this node is known to do no harm. A restart forgets that the provider has failed, so its
-  /// first check is waited for, like that of a link.
+  /// Whether a failback to this node is known to do no harm. A restarted agent does not know whether its provider and
+  /// its links work, so the failback waits for their first check.
   func isFitToReplace(_ master: Int, _ context: Context) -> Bool {
     let unproven: Set<String> = context.unprovenLinks
     guard unproven.isEmpty || unproven.isDisjoint(with: settings.checkedAddresses.map(\.interface)) else {

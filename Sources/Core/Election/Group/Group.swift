@@ -31,7 +31,7 @@ package struct Group: Hashable, Codable, Sendable {
   var handovers = Handovers()
   var ownership = Ownership()
   /// Whether this node has been unhealthy together with a master that it heard, or has been that master.
-  var isEntitledToKeep: Bool = false
+  var isEntitledToKeep = false
   var damping = FailbackDamping()
   var hooks = HookLedger()
   var delivery = DeliveryState()
@@ -71,7 +71,11 @@ package struct Group: Hashable, Codable, Sendable {
   ) -> Result {
     // The effects are moved rather than copied, since thousands of groups may append to them in one turn.
     var pass = Pass(context: context, outbox: exchange(&outbox, with: Outbox()), alarms: alarms, operations: operations)
-    defer { (outbox, alarms, operations) = (pass.outbox, pass.alarms, pass.operations) }
+    defer {
+      outbox = pass.outbox
+      alarms = pass.alarms
+      operations = pass.operations
+    }
     return body(&self, &pass)
   }
 
@@ -80,8 +84,8 @@ package struct Group: Hashable, Codable, Sendable {
   /// Whether this node has the group by a manual handover.
   package var isChosen: Bool { ownership.record.handover != nil }
 
-  /// Returns how long a failback is delayed: to this node after its recent losses, from it to an old master that has
-  /// crashed too often, or after a failure that followed the VIP.
+  /// Returns how long a failback is delayed. There are three causes: a failure has followed the VIP, the old master has
+  /// crashed too often, or this node has recently lost the group.
   package func dampingTime(at now: Instant) -> Duration {
     if probes.following.isActive { return FollowingFailures.memory }
     return ownership.displaced?.isBarred == true ? CrashLimit.window : damping.time(at: now)
@@ -184,7 +188,8 @@ package struct Group: Hashable, Codable, Sendable {
   /// Returns why this node is ineligible, disregarding a stop, maintenance and `handover-only`.
   func unfitness(_ context: Context) -> Ineligibility? {
     var plain: Context = context
-    (plain.isLeaving, plain.isInMaintenance) = (false, false)
+    plain.isLeaving = false
+    plain.isInMaintenance = false
     return ineligibility(plain).flatMap { $0 == .awaitsOperator ? nil : $0 }
   }
 

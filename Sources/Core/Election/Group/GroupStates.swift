@@ -19,7 +19,8 @@ package struct Backup: Hashable, Codable, Sendable {
   var contest = Contest()
 
   init(successor: String? = nil, hasYielded: Bool = false) {
-    (self.successor, self.hasYielded) = (successor, hasYielded)
+    self.successor = successor
+    self.hasYielded = hasYielded
   }
 
   /// Whether the timeout for other nodes to take over has expired, so that this backup no longer waits for them.
@@ -37,14 +38,17 @@ package struct Mastership: Hashable, Codable, Sendable {
   var hasRival = false
   /// Whether a rival master has actually been heard, and the split brain has been logged.
   var hasMetRival = false
-  /// Whether this node took over in a silence, and has no sign yet that anybody can reach it.
-  var isUnwitnessed: Bool = false
+  /// Whether this node took over from a silent master, and has no sign yet that any host can reach it.
+  var isUnwitnessed = false
   /// The last run of the `master` hook. Nil while its first run is still to come.
   var hookRun: MasterHookRun?
   /// The ineligibility despite which the group stays here, since no live node is eligible.
   package internal(set) var keptThough: Ineligibility?
 
-  init(since: Instant, phase: Phase) { (self.since, self.phase) = (since, phase) }
+  init(since: Instant, phase: Phase) {
+    self.since = since
+    self.phase = phase
+  }
 
   package enum Phase: Hashable, Codable, Sendable {
     /// The kernel is adding the addresses.
@@ -63,7 +67,7 @@ package struct Mastership: Hashable, Codable, Sendable {
     var repairs = Repairs()
     var conflicts = ConflictLog()
     /// Whether the operator has asked this VRRP master to give up the group.
-    var isReleaseRequested: Bool = false
+    var isReleaseRequested = false
     var releaseHook: AwaitedHook?
   }
 
@@ -112,8 +116,18 @@ extension Group.State {
   }
 
   /// Switches a master to another phase, and restarts the timeout for the kernel's answer.
-  mutating func enter(_ phase: Mastership.Phase) { updateMastership { ($0.phase, $0.waitsSince) = (phase, nil) } }
+  mutating func enter(_ phase: Mastership.Phase) {
+    updateMastership {
+      $0.phase = phase
+      $0.waitsSince = nil
+    }
+  }
 
   /// Cancels the planned release of a VRRP or anycast group.
-  mutating func forgetPlannedRelease() { updateHolding { ($0.isReleaseRequested, $0.releaseHook) = (false, nil) } }
+  mutating func forgetPlannedRelease() {
+    updateHolding {
+      $0.isReleaseRequested = false
+      $0.releaseHook = nil
+    }
+  }
 }

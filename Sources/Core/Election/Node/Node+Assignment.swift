@@ -62,6 +62,12 @@ extension Node {
       || record.state == .master && reconciliation.index(of: record, from: session.id, in: settingsIndex.groups) == nil
   }
 
+  /// Returns the local name of a peer's group, which differs after a rename until the files agree.
+  package func localName(of group: WireID, on peer: WireID) -> String? {
+    let position: Int? = index(of: group) ?? reconciliation.group(knownAs: group, on: peer).flatMap { index(of: $0) }
+    return position.map { settings.groups[$0].name }
+  }
+
   /// Forgets the groups that a peer no longer has. Returns whether any were forgotten.
   private mutating func forgetFormerGroups(
     of session: PeerSession,

@@ -19,7 +19,7 @@ extension Node {
       return
     }
     update(id, &turn) { group, pass in
-      if group.takeAnsweringVIPs(id: request, to: node, isForced: isForced, &pass) { return }
+      if group.takeAnsweringVIPs(id: request, to: node, isForced: isForced, &pass) == .handled { return }
       if isForced { return group.forcedHandover(id: request, to: node, &pass) }
       group.operatorHandover(id: request, to: node, &pass)
     }

@@ -84,7 +84,7 @@ extension Node {
     _ turn: inout Turn
   ) {
     if flags.isEmpty, let notice = replacementNotice(to: index) {
-      // It has a datagram of its own, so that a path that loses large ones still carries the groups.
+      // The notice is sent separately, so that a path that drops large datagrams still carries the groups' records.
       var heartbeat: Heartbeat = heartbeat(to: index, flags: [], at: turn.now)
       heartbeat.replacement = notice
       heartbeat.response = response
@@ -151,7 +151,8 @@ extension Node {
   ) {
     guard !schedule.isMute else { return }
     var heartbeat: Heartbeat = heartbeat(to: index, flags: flags, at: turn.now)
-    (heartbeat.challenge, heartbeat.response) = (challenge, response)
+    heartbeat.challenge = challenge
+    heartbeat.response = response
     let parts = Heartbeat.parts(of: records, upTo: sessions[index].paths[path].size.limit - heartbeat.reservedSize)
     if parts.count > 1 { sessions[index].paths[path].size.noteCut() }
     for part in parts {

@@ -57,7 +57,7 @@ extension Node {
     passVerdictsOn(&turn)
   }
 
-  /// Tells the groups of each link whose verdict has changed.
+  /// Passes each link's changed verdict on to its groups.
   mutating func passVerdictsOn(_ turn: inout Turn) {
     let silent: Set<String> = watches.interfaces { $0.isSilent }
     let unproven: Set<String> = watches.interfaces { $0.isUnproven }

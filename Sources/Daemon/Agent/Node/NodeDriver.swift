@@ -90,6 +90,7 @@ final class NodeDriver: HeartbeatReceiver {
   var peers: [PeerSession] { ask { $0.sessions } }
   var hasHeardPeer: Bool { node.hasHeardPeer }
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
+  func localName(of group: WireID, on peer: WireID) -> String? { ask { $0.localName(of: group, on: peer) } }
   func isUnreached(in group: String) -> Bool { ask { $0.isUnreached(in: group) } }
   /// Whether this node holds the group's VIPs.
   func holds(_ group: WireID) -> Bool {

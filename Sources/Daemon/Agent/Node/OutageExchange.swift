@@ -237,7 +237,7 @@ final class OutageExchange {
     let peer: String = driver.settings.nodes[session.node].name
     for notice in heartbeat.outages where !heard.contains(notice.id) {
       heard = (heard + [notice.id]).suffix(128)
-      let groups: [String] = notice.groups.compactMap { driver.settings(of: $0)?.name }
+      let groups: [String] = notice.groups.compactMap { driver.localName(of: $0, on: session.id) }
         .filter { notice.length != nil || ledger.mayHold($0, peer) }
       guard !groups.isEmpty else { continue }
       let now: Instant = BootClock.now

@@ -194,7 +194,7 @@ extension Event {
     case .primary(_, let news): news.fields
     case .rivalSeen(_, let node): ["node": node]
     case .heartbeatsBlocked(_, let node): ["node": node]
-    case .unknownHolder(_, let mac): ["node": mac.description]
+    case .unknownHolder(_, let mac): ["node": mac.description, "stranger": "true"]
     case .vipUnanswered(_, let node, let span): ["node": node, "silenceMicroseconds": "\(span.nanoseconds / 1000)"]
     case .addressRepaired(_, let address): ["address": "\(address.address)", "interface": address.interface]
     case .addressFault(_, let address, let bar):

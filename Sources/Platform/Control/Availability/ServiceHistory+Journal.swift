@@ -62,6 +62,7 @@ extension EventRecord {
       return [(.cutOff(from: node), time)]
     case "blocked":
       guard let node = fields["node"] else { return [] }
+      if fields["stranger"] == "true" { return [(.heldByStranger(node), time)] }
       guard let silence = microseconds("silenceMicroseconds") else { return [(.held(by: node), time)] }
       return [(.lost(node, silence: silence, OutageCause(.unknown, "\(node) stopped answering pings")), time)]
     case "peer":

@@ -38,6 +38,12 @@ struct AvailabilityTests {
     )
   }
 
+  @Test func `the time in which an unknown host has the VIP is neither service nor an outage`() {
+    let found = look(history((-10, .began), (-9, .heldByStranger("02:00:00:00:00:01")), (60, .held(by: "beta"))))
+    #expect(found.served == .seconds(40))
+    #expect(found.unserved == .zero)
+  }
+
   @Test func `a member of an anycast group is not missed while another serves`() {
     let member = history(
       (-10, .held(by: "alpha")),

@@ -6,11 +6,11 @@ import Settings
 
 /// Whether this host drops its resets for a group's VIPs.
 struct ResetHold: Hashable, Codable, Sendable {
-  private var isOn: Bool = false
-  /// When the hold of a master that nobody reaches ends, unless it is still unreached.
+  private var isOn = false
+  /// When the hold ends. It is extended for as long as this master receives no frames.
   private var unreachedUntil: Instant?
 
-  /// Longer than a switch takes to reboot.
+  /// The limit of a hold, which is longer than a switch takes to reboot.
   private static let longest: Duration = .seconds(600)
   /// The time that clients have to answer a tickle, and the interval of the checks afterwards.
   private static let step: Duration = .seconds(1)

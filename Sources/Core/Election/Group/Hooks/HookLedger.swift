@@ -28,17 +28,17 @@ struct HookLedger: Hashable, Codable, Sendable {
   /// The operation numbers of the running or queued hooks whose results are waited for.
   private var awaited: Set<UInt64> = []
   /// Whether the current state's hook must run again, because a reload has changed the hook or the group's VIPs.
-  private(set) var isOutdated: Bool = false
+  private(set) var isOutdated = false
   /// When the `master` or `before-promote` hook last ended.
   private(set) var endedAt: Instant?
   /// The runs of the `master` hook in this mastership that have not ended.
-  private var openRuns: Int = 0
+  private var openRuns = 0
   /// Whether the `backup` hook has been notified, and no hook of the group has ended since.
-  var awaitsBackupHook: Bool = false
+  var awaitsBackupHook = false
   /// Since when a state hook has waited for a hiccup to end.
   var waitsSince: Instant?
   /// Whether the `master` hook was due again when a hiccup began.
-  var owesRerun: Bool = false
+  var owesRerun = false
   /// The highest term whose master has reported that its hooks changed nothing on other hosts.
   var hooklessTerm: UInt64 = 0
   private var trace: Trace = .possible
@@ -52,7 +52,7 @@ struct HookLedger: Hashable, Codable, Sendable {
 
   // MARK: A killed agent
 
-  /// Identifies the work of the `master` hook, since the next agent may start with an edited file.
+  /// Returns a hash of the `master` hook and the VIPs, since the next agent may start with an edited file.
   static func digest(_ settings: GroupSettings) -> UInt64 {
     let command: [String] = settings.hooks[.master].map { [$0.user] + $0.arguments } ?? []
     return fnv1a((command + settings.virtualAddresses.map(\.description)).joined(separator: "\0").utf8)
@@ -65,7 +65,7 @@ struct HookLedger: Hashable, Codable, Sendable {
 
   var hasRunMaster: Bool { notified == .master && !isOutdated && openRuns == 0 }
 
-  /// Goes on from the `master` hook of an agent that was killed.
+  /// Records that the previous agent ran the `master` hook before it was killed.
   mutating func resume() { notified = .master }
 
   // MARK: Effects on other hosts
@@ -102,7 +102,8 @@ struct HookLedger: Hashable, Codable, Sendable {
     if state == .master { trace = .run(since: pass.now) }
     openRuns = state == .master && settings.hooks[.master] != nil ? 1 : 0
     let transition = Transition(from: notified, to: state, term: term, reason: reason)
-    (notified, isOutdated) = (state, false)
+    notified = state
+    isOutdated = false
     awaitsBackupHook =
       state == .backup && settings.hooks[.backup] != nil && settings.probes.contains(where: \.kind.testsService)
     // With `when-final`, this also tells the agent to skip a `master` hook that has not begun.

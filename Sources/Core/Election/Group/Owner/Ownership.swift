@@ -12,23 +12,23 @@ struct Ownership: Hashable, Codable, Sendable {
     let ownerName: String
     let since: Instant
     let deadline: Instant
-    /// The end of the time that the owner has once it is heard again.
+    /// The deadline for the owner to request the group, once it is heard again.
     var graceEnds: Instant?
   }
 
   var record = OwnerRecord()
   /// The record in the state file.
   var stored = OwnerRecord()
-  /// Whether a hiccup has ended this node's mastership, and no other has replaced it for good.
-  var isInterrupted: Bool = false
+  /// Whether a hiccup has ended this node's mastership, and no other node's takeover has become final.
+  var isInterrupted = false
   /// Whether this node keeps its sockets, and asks a stand-in for the group.
-  private(set) var awaitsReturn: Bool = false
+  private(set) var awaitsReturn = false
   /// Whether the hiccup came right after this node had resumed from another.
-  private(set) var isRelapse: Bool = false
+  private(set) var isRelapse = false
   /// Whether the peers were last told that this node goes ahead of all ranks.
-  var goesFirst: Bool = false
+  var goesFirst = false
   /// Whether the record comes from a killed agent, and no master has confirmed it since.
-  private(set) var mayBeStale: Bool = false
+  private(set) var mayBeStale = false
   var crashes = CrashLimit()
   private var resumedAt: Instant?
   private var tenure: Tenure?
@@ -178,7 +178,7 @@ struct Ownership: Hashable, Codable, Sendable {
     endTenure(.returned(after: pass.now - tenure.since), settings, &pass)
   }
 
-  /// Takes back a takeover that no client has seen, even if it had become final.
+  /// Annuls a takeover that no client has seen, even if it had become final.
   mutating func annul(for master: Int, after span: Duration, _ settings: GroupSettings, _ pass: inout Pass) {
     tenure = nil
     record.owner = .peer(pass.context.ids[master])

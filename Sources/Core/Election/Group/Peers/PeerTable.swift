@@ -35,7 +35,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
 
   // MARK: Members
 
-  /// The last report of a node that is alive, and is no deaf master.
+  /// The node's last report; nil if the node is dead, or is a master that receives no frames.
   func report(of node: Int, _ context: Context) -> GroupRecord? {
     context.peers[node].isAlive && !peers[node].isDeaf ? peers[node].record : nil
   }

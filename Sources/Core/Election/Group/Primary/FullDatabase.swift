@@ -7,12 +7,12 @@ import Health
 struct FullDatabase: Hashable, Codable, Sendable {
   /// The server's last "too many connections".
   private var answer: ProbeResult?
-  /// Whether that is the probe's latest result, and came from the process that last passed.
-  private var isExcusable: Bool = false
+  /// Whether `answer` is the probe's latest result, and came from the process that last passed.
+  private var isExcusable = false
   /// Whether the latest result has counted as a pass.
-  private(set) var isExcused: Bool = false
+  private(set) var isExcused = false
   /// The failures since the last real pass that the verdict does not reflect, up to `fall`.
-  private var hidden: Int = 0
+  private var hidden = 0
 
   /// Records a failure, and returns the one that counts in its place.
   ///

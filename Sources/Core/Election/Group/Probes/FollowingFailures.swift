@@ -13,16 +13,16 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     let since: Instant?
     /// The probes that failed soon after it began.
     var failed: Set<String> = []
-    var isOver: Bool = false
+    var isOver = false
   }
 
   private struct Row: Hashable, Codable {
     var masters: Int
-    /// Whether the probe fails on the master, and since when that has been so or not.
+    /// Whether the probe fails on the master. `since` is when that last changed.
     var isFailing: Bool
     var since: Instant
-    /// How long it has failed on this master before, with no sign that clients were served. That shortens the wait, or
-    /// a service that passes now and then would never lose the group.
+    /// How long the probe failed on this master earlier, with no sign that clients were served. This shortens the wait.
+    /// Otherwise a service that passes now and then would never lose the group.
     var spent: Duration = .zero
 
     var clearsAt: Instant? { isFailing ? nil : since + FollowingFailures.memory }
@@ -37,7 +37,7 @@ struct FollowingFailures: Hashable, Codable, Sendable {
 
   var isActive: Bool { !rows.isEmpty }
 
-  /// Whether the last master failed soon, so that a failure of this one may make a pattern.
+  /// Whether the last master failed soon after its takeover. A failure of this master may then form a pattern.
   var isSuspected: Bool { previous?.failed.isEmpty == false }
 
   var patterns: [FailurePattern] {
@@ -70,7 +70,7 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     var grown: Set<String> = []
     for (index, probe) in health.probes.enumerated() where probe.specification.canFollowVIP {
       let name: String = probe.specification.name
-      // A probe that only its hold-down keeps failing has passed.
+      // A probe counts as passing here if only its hold-down delays that verdict.
       let hasRisen: Bool = master == pass.context.ids[pass.here] && probe.judgement.streak >= probe.judgement.rise
       let isFailing: Bool = table.state(of: index, on: master) == .failing && !shared.contains(name)
       // Load does not make a service stop listening, so without hooks a refusal is a plain crash.
@@ -103,7 +103,8 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     rows[name].map { $0.clearsAt ?? $0.since + Self.wait(after: $0.masters, servesClients: servesClients) - $0.spent }
   }
 
-  /// A service that may really hang is waited for less than one that is seen to serve its clients.
+  /// Returns how long a move waits. The wait is shorter if no clients are seen to be served, since the service may
+  /// hang.
   static func wait(after masters: Int, servesClients: Bool) -> Duration {
     Duration.seconds(10).doubled(masters - 2, atMost: .seconds(servesClients ? 300 : 30))
   }

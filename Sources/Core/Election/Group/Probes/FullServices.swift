@@ -8,12 +8,12 @@ struct FullServices: Hashable, Codable, Sendable {
   private struct Spell: Hashable, Codable {
     let seenAt: Instant
     /// The attempts that have failed since then, without evidence that clients are served.
-    var failures: Int = 0
+    var failures = 0
   }
 
   private var spells: [String: Spell] = [:]
 
-  /// How long no attempt must have been turned away before a success ends a spell.
+  /// A success ends a spell only if the service has turned no attempt away for this long.
   private static let calm: Duration = .seconds(10)
 
   var isEmpty: Bool { spells.isEmpty }

@@ -45,7 +45,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   /// The health without the failures that all nodes share.
   var ownHealth: GroupHealth { shared.names.isEmpty ? health : health.leavingOut(shared.names) }
 
-  /// Whether a failure follows the VIP, or the end of a hook's grace is about to show that.
+  /// Whether a failure follows the VIP, or may turn out to when a hook's grace period ends.
   var holdsFailback: Bool { following.isActive || following.isSuspected && reprieves.isActive }
 
   /// Whether the named probe has failed, but the failure does not count yet because its `debounce` time is running.

@@ -1,5 +1,5 @@
-// A probe that fails on all nodes together says nothing about any of them. One that a node has long been failing does:
-// it may be a script that passes only on a primary. Docs/Design/Election.md#all-nodes-unhealthy
+// A probe that starts to fail on all nodes together cannot rank them. A much older failure on one node still counts,
+// since the probe may be a script that passes only on a primary. Docs/Design/Election.md#all-nodes-unhealthy
 
 import Base
 import Health
@@ -55,7 +55,7 @@ struct SharedFailures: Hashable, Codable, Sendable {
       if case .failed(let period)? = seen[$0] { period.lowerBound } else { nil }
     }
     guard starts.count >= 2, starts.count == table.nodes.count, let first = starts.min() else { return false }
-    // A node that is silent now still counts if it was seen to pass for longer.
+    // The failure is not shared if any node passed after the window, even one that is silent now.
     return seen.values.allSatisfy { sighting in
       switch sighting {
       case .passing: false
@@ -64,11 +64,6 @@ struct SharedFailures: Hashable, Codable, Sendable {
       }
     }
   }
-}
-
-extension Group {
-  /// The probes that fail on all nodes together.
-  package var sharedProbes: [String] { probes.shared.names }
 }
 
 extension ProbeSpecification {

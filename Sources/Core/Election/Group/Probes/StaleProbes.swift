@@ -40,7 +40,7 @@ struct StaleProbes: Hashable, Codable, Sendable {
 
   private static func counts(_ probe: ProbeSpecification) -> Bool { probe.consequence != .ignore }
 
-  /// Once its time is over, the excuse lasts only for want of a better node.
+  /// After `patience`, the excuse has no deadline: it lasts until there is a better node.
   func excuse(of name: String, at now: Instant) -> Excuse? {
     gaps[name].map { Excuse(.notRun, until: now < $0.lowerBound + Self.patience ? $0.lowerBound + Self.patience : nil) }
   }

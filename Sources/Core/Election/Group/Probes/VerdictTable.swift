@@ -13,7 +13,7 @@ struct VerdictTable {
   init(_ health: GroupHealth, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) {
     words = [context.ids[context.here]: health.packedVerdicts]
     for node in peers.members(of: settings, context) where context.peers[node].isTwoWay {
-      // With another list of probes, the verdicts cannot be told apart.
+      // If the peer has a different list of probes, its verdicts cannot be matched to this node's probes.
       let isReadable: Bool = peers[node].record?.probeList.map { $0 == settings.probeList } ?? true
       words[context.ids[node]] = isReadable ? peers[node].record?.verdicts ?? 0 : 0
     }

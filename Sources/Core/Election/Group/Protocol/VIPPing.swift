@@ -50,7 +50,7 @@ struct VIPPing: Hashable, Codable, Sendable {
   /// The send times of the last few pings.
   private var questions: [Instant] = []
   /// The number of pings sent since the last answer or since the master's lease expired.
-  private var attempts: Int = 0
+  private var attempts = 0
   private var slot: Instant?
   private var firstAskedAt: Instant?
   private var stranger: Stranger?
@@ -58,11 +58,14 @@ struct VIPPing: Hashable, Codable, Sendable {
   private var overruledUntil: Instant?
 
   /// The number of consecutive pings that must go unanswered before a takeover.
-  static let burst: Int = 5
+  static let burst = 5
   /// How many VIPs of a group a node pings while it has heard no peer. The cluster may have dropped the first one.
-  private static let mostAddresses: Int = 8
+  private static let mostAddresses = 8
 
-  init(isScout: Bool, at now: Instant) { (self.isScout, startedAt) = (isScout, now) }
+  init(isScout: Bool, at now: Instant) {
+    self.isScout = isScout
+    startedAt = now
+  }
 
   /// Whether a takeover has to wait.
   var holdsBack: Bool { stage == .deciding || isBlocked }
@@ -85,7 +88,8 @@ struct VIPPing: Hashable, Codable, Sendable {
     guard let index = answers.firstIndex(where: { $0.interface == answer.interface }) else { return }
     if let overruledUntil, context.now < overruledUntil { return }
     if let mac = answer.stranger { return hearStranger(mac, askedAt: answer.askedAt, context) }
-    let (former, asked): (Instant?, Instant) = (echoedAt, answer.askedAt)
+    let former: Instant? = echoedAt
+    let asked: Instant = answer.askedAt
     if stage == .early, isScout, answers[index].resolved == nil {
       budget.expectEcho(after: context.now - startedAt, context)
     }
@@ -97,7 +101,10 @@ struct VIPPing: Hashable, Codable, Sendable {
     budget.noteEcho(askedAt: asked, isBlocking: isBlocking, at: context.now)
     answerer = answer.node
     stranger = nil
-    if isBlocking { (stage, isScout) = (.blocked(since: echoed, isConfirmed: true), false) }
+    if isBlocking {
+      stage = .blocked(since: echoed, isConfirmed: true)
+      isScout = false
+    }
     if isBlocking || stage == .early { attempts = 0 }
   }
 
@@ -130,14 +137,15 @@ struct VIPPing: Hashable, Codable, Sendable {
   /// Records that the last master's lease must have expired.
   mutating func noteVacancy(_ context: Context, _ budget: PingBudget) {
     guard stage == .early else { return }
-    (vacantSince, attempts) = (context.now, 0)
+    vacantSince = context.now
+    attempts = 0
     if let stranger { return enter(.blocked(since: stranger.askedAt, isConfirmed: false)) }
     let isEchoDue: Bool = (budget.echoDue.map { context.now < $0 } ?? false) || needsOwnPing(context)
     stage = isEchoDue || hasEarlyEcho(context, budget) ? .deciding : .unanswered
     if stage == .unanswered { isScout = false }
   }
 
-  /// Whether the scouts cannot speak for this group, because nothing says that they have the same master.
+  /// Whether this group needs its own ping, because the scouts may have a different master.
   private func needsOwnPing(_ context: Context) -> Bool { !isScout && !context.hasHeardPeer }
 
   /// Whether the master's host answered shortly before its lease ended.
@@ -242,7 +250,8 @@ struct VIPPing: Hashable, Codable, Sendable {
       former.first { $0.interface == name } ?? Answers(interface: name)
     }
     questions = Array(questions.suffix(Self.burst - 1)) + [now]
-    (attempts, slot) = (min(attempts + 1, Self.burst), nil)
+    attempts = min(attempts + 1, Self.burst)
+    slot = nil
     return chosen
   }
 }

@@ -58,6 +58,11 @@ package struct ConfigReconciliation: Hashable, Codable, Sendable {
     return groups[id]
   }
 
+  /// Returns the local group that has the addresses of a peer's group.
+  func group(knownAs id: WireID, on peer: WireID) -> WireID? {
+    peers[peer]?.entries[id].flatMap { owners[$0.addresses] }
+  }
+
   /// Whether the record only says that the peer has dropped a group name, while the peer has the group's addresses
   /// under another name.
   private func isFormerName(_ record: GroupRecord, of peer: WireID) -> Bool {

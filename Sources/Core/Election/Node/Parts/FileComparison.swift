@@ -8,7 +8,7 @@ import Settings
 struct FileComparison: Hashable, Codable, Sendable {
   private(set) var history: FileHistory
   /// Whether the operator has chosen the file in force since this agent started.
-  private var isConfirmed: Bool = false
+  private var isConfirmed = false
   private var peers: [WireID: Peer] = [:]
   /// Cached, because it takes a sort of all addresses.
   private var ownNotice: ReplacementNotice?
@@ -16,13 +16,13 @@ struct FileComparison: Hashable, Codable, Sendable {
   private struct Peer: Hashable, Codable, Sendable {
     var bootID: UInt64 = 0
     var fingerprint: UInt64 = 0
-    /// Whether it has run this node's file since this agent started, so that a later difference is a rolling change.
-    var hasAgreed: Bool = false
-    /// Whether it has started with a file that this node has replaced.
-    var isSuspect: Bool = false
-    var saysOutdated: Bool = false
-    /// Whether this node has rejected its notice.
-    var isRejected: Bool = false
+    /// Whether the peer has run this node's file since this agent started. A later difference is then a rolling change.
+    var hasAgreed = false
+    /// Whether the peer has started with a file that this node has replaced.
+    var isSuspect = false
+    var saysOutdated = false
+    /// Whether this node has rejected the peer's notice.
+    var isRejected = false
   }
 
   init(_ history: FileHistory, startingWith fingerprint: UInt64) {

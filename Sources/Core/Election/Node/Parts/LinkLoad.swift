@@ -1,9 +1,9 @@
-// Tells a link that loses answers because it is full from one that carries only a switch's chatter.
+// Distinguishes a link that loses answers because it is saturated from one that carries only a switch's own frames.
 
 import Base
 
 struct LinkLoad: Hashable, Codable, Sendable {
-  private(set) var isHigh: Bool = false
+  private(set) var isHigh = false
   private var frames: UInt64 = 0
   private var countedAt: Instant?
 

@@ -17,7 +17,7 @@ package struct LinkSilence: Hashable, Sendable {
     self.isCertain = isCertain
   }
 
-  /// Returns the silence of each affected group. It is certain only if it is so for all of the group's VIPs.
+  /// Returns the silence of each affected group. It is certain only if no client can reach any of the group's VIPs.
   package static func byGroup(_ links: [LinkSilence], in settings: ClusterSettings) -> [String: LinkSilence] {
     var all: [String: LinkSilence] = [:]
     for group in settings.groups {

@@ -17,7 +17,7 @@ struct LinkWatch: Hashable, Codable, Sendable {
   struct Outcome {
     var note: LinkNote?
     /// Whether the link works again after a time in which announcements may have been lost.
-    var hasReturned: Bool = false
+    var hasReturned = false
   }
 
   private struct Report: Hashable, Codable, Sendable {
@@ -30,16 +30,16 @@ struct LinkWatch: Hashable, Codable, Sendable {
   var subject: LinkNote.Subject
   /// When the next round begins; nil without a carrier.
   private(set) var due: Instant?
-  private(set) var isSilent: Bool = false
+  private(set) var isSilent = false
   private var targets = LinkTargets()
   private var lastAnswerer: IPAddress?
   /// Each peer's latest note.
   private var reports: [Report] = []
-  private var owesNote: Bool = false
+  private var owesNote = false
   /// The unanswered rounds in a row.
-  private var misses: Int = 0
-  /// The last of those in which a peer had answers.
-  private var lonelyMisses: Int = 0
+  private var misses = 0
+  /// How many of the latest `misses` happened while a peer got answers.
+  private var lonelyMisses = 0
   private var lonelySince = Instant(nanoseconds: 0)
   /// The times of the first and the latest miss that are blamed on this link.
   private var missed: ClosedRange<Instant>?
@@ -52,11 +52,11 @@ struct LinkWatch: Hashable, Codable, Sendable {
   private static let slowPace: Duration = .seconds(1)
   /// A switch with ARP inspection may disable a port that sends more than 15 requests a second.
   private static let quickPace: Duration = .milliseconds(100)
-  private static let quickRounds: Int = 30
+  private static let quickRounds = 30
   /// The misses after which other hosts are asked and the peers are told.
-  private static let missesForDoubt: Int = 2
-  private static let missesForAnnouncement: Int = 8
-  private static let missesForVerdict: Int = 5
+  private static let missesForDoubt = 2
+  private static let missesForAnnouncement = 8
+  private static let missesForVerdict = 5
   private static let noteSpacing: Duration = .milliseconds(250)
   private static let noteLifetime: Duration = .seconds(2)
 
@@ -108,7 +108,7 @@ struct LinkWatch: Hashable, Codable, Sendable {
     if scene.hasPeers { probation = probation.map { max($0 - 1, 0) } }
     quickRoundsLeft = max(quickRoundsLeft - 1, 0)
     schedule(every: Self.slowPace, after: scene.now)
-    // A silent port may be in a wrong VLAN, whose hosts must not get to vouch for it.
+    // A silent port may be in the wrong VLAN, and answers from hosts there must not count.
     let learns: Bool = !isRoutine && !(isSilent && witness != nil)
     return LinkQuestion(
       interface: interface,
@@ -141,7 +141,7 @@ struct LinkWatch: Hashable, Codable, Sendable {
   mutating func hear(_ note: LinkNote, from peer: WireID, holdsItsVIP: Bool, at now: Instant) -> Outcome {
     guard let next = due else { return Outcome() }
     reports.removeAll { $0.peer == peer }
-    // An answer that this host has given proves its link too. A master may have nobody else to ask.
+    // If this host has answered a peer, its own link works too. A master may have nobody else to ask.
     if note.state == .answered,
       note.hosts.contains(where: { targets.isOwn($0) || holdsItsVIP && $0 == note.subject.vip })
     {
@@ -156,8 +156,8 @@ struct LinkWatch: Hashable, Codable, Sendable {
     return Outcome()
   }
 
-  /// How long a peer must have had answers. A master's established link gets about as long as with keepalived, while a
-  /// mistake about a standby moves nothing.
+  /// How long only a peer must have had answers before the link counts as silent. A master's established link gets
+  /// about as long as with keepalived. A standby does not wait, because a wrong verdict there moves nothing.
   private func patience(_ scene: Scene) -> Duration {
     if scene.holdsNothing { return .zero }
     if load.isHigh { return .seconds(30) }
@@ -166,7 +166,7 @@ struct LinkWatch: Hashable, Codable, Sendable {
 
   private mutating func miss(_ scene: Scene) -> Outcome {
     misses += 1
-    // If no peer has had answers for long, the network may just have been empty.
+    // Earlier misses are not blamed on this link if no peer got answers either: the network may have been empty.
     if lonelyMisses == 0, isSilent || misses > Self.quickRounds { missed = nil }
     missed = min(missed?.lowerBound ?? scene.now, scene.now)...scene.now
     if lonelyMisses == 0 { lonelySince = scene.now }

@@ -33,7 +33,8 @@ package struct OwnerRecord: Hashable, Codable, Sendable {
   package var service: Service?
   /// The manual handover that has made this node the owner, and suspends failback.
   package var handover: ManualHandover?
-  /// With `run-hooks: when-final`, a hash of the `master` hook and the VIPs, while its last run has ended and stands.
+  /// With `run-hooks: when-final`, a hash of the `master` hook and the VIPs. Nil unless the hook has finished and is
+  /// still in effect.
   package var masterHook: UInt64?
 
   package init() {}

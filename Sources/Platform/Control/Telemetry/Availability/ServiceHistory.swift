@@ -19,6 +19,8 @@ package enum Sighting: Hashable, Sendable {
   case cutOff(from: String)
   /// Another node answers for the group.
   case held(by: String, term: String? = nil)
+  /// A host outside the cluster answers for some VIP of the group, which says little about the service.
+  case heldByStranger(String)
   /// Another node has answered for an anycast group, whatever has just become of this or a third one.
   case shared
   /// The group has been unserved for this long.
@@ -97,8 +99,13 @@ package struct ServiceHistory: Sendable {
         set(.served, since: lostAt)
       }
       lastMaster = term.map { (node, $0, nil) }
-      if holder == .unknown || holder == .nobody || spans.isEmpty { set(.served, since: time) }
+      if holder == .unknown || holder == .nobody || (spans.last?.standing ?? .unknown) == .unknown {
+        set(.served, since: time)
+      }
       holder = .node(node)
+    case .heldByStranger(let host):
+      set(.unknown, since: beganAt.take() ?? time)
+      holder = .node(host)
     case .shared:
       settle(served: true)
       if let lastLoss, lastLoss.notedAt == time { set(.served, since: lastLoss.since) }
