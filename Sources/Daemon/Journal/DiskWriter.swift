@@ -26,7 +26,7 @@ package final class DiskWriter: Sendable {
   }
 
   package func log(_ record: EventRecord) {
-    var metadata: Logger.Metadata = ["kind": .string(record.kind)]
+    var metadata: Logger.Metadata = ["kind": .string(record.kind.rawValue)]
     if let group = record.group { metadata["group"] = .string(group) }
     for (key, value) in record.fields { metadata[key] = .string(value) }
     log(Logger.Level(record.level), record.message, metadata, after: WriteDelay(for: record))

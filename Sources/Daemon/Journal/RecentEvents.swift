@@ -21,18 +21,18 @@ struct RecentEvents {
   /// Whether anything was noted in the present window, which is to be ended then.
   var hasWindow: Bool { !repetitions.isEmpty }
 
-  /// Keeps what happened to the node in one moment, but for what only repeats what was said, and is counted.
+  /// Stores the node's events of one moment. Repetitions are only counted.
   mutating func note(_ events: [Event], at time: Timestamp) -> [EventRecord] {
     EventDigest.all(of: events).compactMap { [anycastGroups] digest in
       keep { sequence in
         var record: EventRecord = digest.record(sequence: sequence, at: time)
-        if digest.showsOtherServer(of: anycastGroups) { record.fields["anycast"] = "true" }
+        if digest.showsOtherServer(of: anycastGroups) { record.markAsAnycast() }
         return record
       }
     }
   }
 
-  /// Keeps an event of the host; nil when it only repeats what was said, and is counted.
+  /// Stores an event of the host. Returns nil for a repetition, which is only counted.
   mutating func note(_ event: HostEvent, at time: Timestamp) -> EventRecord? {
     keep { event.record(sequence: $0, at: time) }
   }
@@ -84,8 +84,8 @@ struct RecentEvents {
     )
   }
 
-  private static let explains: Set<String> = [
-    "peer", "path", "link", "late", "lease", "lapse", "agent", "guardian", "maintenance", "configuration", "defect",
-    "drill",
+  private static let explains: Set<EventKind> = [
+    .peer, .path, .link, .late, .lease, .lapse, .agent, .guardian, .maintenance, .configuration, .defect,
+    .drill,
   ]
 }

@@ -4,7 +4,7 @@
 
 import Control
 
-/// Holds back what was said often within a window.
+/// Suppresses records that repeat within a window.
 struct Repetitions {
   /// How many records of one sort a window lets through.
   static let burst = 8
@@ -12,9 +12,9 @@ struct Repetitions {
   /// nothing else in the journal, and the status has the last run of each.
   static let mostHooks = 100
 
-  /// What makes records say the same: all but the numbers in them.
+  /// Records are of one sort if they differ only in numbers.
   private struct Sort: Hashable {
-    let kind: String
+    let kind: EventKind
     private(set) var group: String?
     private(set) var message: [Substring]
 
@@ -49,9 +49,9 @@ struct Repetitions {
   /// Whether a record is to be kept and shown.
   mutating func admit(_ record: EventRecord) -> Bool {
     // Availability is computed from these records; dropping one would count as an outage until the next.
-    guard !record.saysWhoServes, !["drill", "group", "uncertain"].contains(record.kind) else { return true }
+    guard !record.saysWhoServes, ![EventKind.drill, .group, .uncertain].contains(record.kind) else { return true }
     var sort = Sort(record)
-    if record.kind == "hook", counts[sort] == nil {
+    if record.kind == .hook, counts[sort] == nil {
       hooks += 1
       if hooks > Self.mostHooks { sort.dropGroup() }
     }
@@ -79,9 +79,9 @@ struct Repetitions {
 extension EventRecord {
   var saysWhoServes: Bool {
     switch kind {
-    case "transition": fields["from"] == "master" || fields["to"] == "master"
-    case "master": level == .info
-    default: kind == "outage"
+    case .transition: transition?.involvesMaster == true
+    case .master: level == .info
+    default: kind == .outage
     }
   }
 }

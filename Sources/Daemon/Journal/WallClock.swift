@@ -9,7 +9,7 @@ import System
 struct WallClock {
   private var difference: Duration?
 
-  /// What is no step but the steady correction of a clock that is a little fast or slow.
+  /// Smaller differences are slewing, not a step.
   static let tolerance: Duration = .milliseconds(500)
 
   /// By how much the clock was set since the last call; nil when it was not.
@@ -27,7 +27,7 @@ struct WallClock {
 /// Corrects the times of records from before a clock step, as far back as the agent's start.
 struct ClockCorrection {
   /// The kinds of records that it must not miss.
-  static let kinds: Set<String> = ["clock", "start"]
+  static let kinds: Set<EventKind> = [.clock, .start]
 
   private var error: Duration = .zero
 
@@ -36,7 +36,7 @@ struct ClockCorrection {
     var correction = ClockCorrection()
     return records.reversed().map { (record: EventRecord) -> EventRecord in
       let error: Duration = correction.error
-      defer { if record.kind == "start" { correction.error = error } }
+      defer { if record.kind == .start { correction.error = error } }
       return correction.correct(record)
     }.reversed()
   }
@@ -46,8 +46,8 @@ struct ClockCorrection {
     var corrected: EventRecord = record
     corrected.time = record.time + error
     switch record.kind {
-    case "clock": error += .milliseconds(record.fields["stepMilliseconds"].flatMap { Int64($0) } ?? 0)
-    case "start": error = .zero
+    case .clock: error += record.clock?.step ?? .zero
+    case .start: error = .zero
     default: break
     }
     return corrected

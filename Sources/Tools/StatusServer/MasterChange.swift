@@ -16,8 +16,8 @@ struct MasterChange: Hashable, Sendable {
   /// How long no node served the group.
   var outage: Duration?
   /// Whether it happened at some time before `time`, while the agent was not running.
-  var wasMissed: Bool = false
-  var isDrill: Bool = false
+  var wasMissed = false
+  var isDrill = false
 
   /// The last failover, and the last change if that came later: a failback or drill must not hide an earlier failure.
   ///
@@ -50,9 +50,11 @@ struct MasterChange: Hashable, Sendable {
       outage.until.map { ($0.milliseconds - time.milliseconds).magnitude } ?? .max
     }
     guard !wasMissed, let end = outages.min(by: { distance($0) < distance($1) }), distance(end) <= 2_000 else { return }
-    (outage, isDrill) = (.seconds(end.seconds), end.drill == true)
+    outage = .seconds(end.seconds)
+    isDrill = end.drill == true
     guard isPlanned == nil || end.origin != "unknown" else { return }
-    (isPlanned, cause) = (end.planned, end.cause)
+    isPlanned = end.planned
+    cause = end.cause
   }
 
   /// Follows each group's master through the records.
@@ -61,7 +63,7 @@ struct MasterChange: Hashable, Sendable {
       var master: String
       /// Why it ended, where that was noted before the successor was known.
       var end: (isPlanned: Bool, cause: String?)?
-      var spansRestart: Bool = false
+      var spansRestart = false
     }
 
     let node: String
@@ -69,32 +71,35 @@ struct MasterChange: Hashable, Sendable {
     private var tenures: [String: Tenure] = [:]
     private(set) var changes: [MasterChange] = []
 
-    init(node: String, groups: Set<String>) { (self.node, self.groups) = (node, groups) }
+    init(node: String, groups: Set<String>) {
+      self.node = node
+      self.groups = groups
+    }
 
     mutating func take(_ record: EventRecord) {
       let concerned: [String] = (record.groups ?? record.group.map { [$0] } ?? []).filter(groups.contains)
-      let reason: (Bool, String?) = (record.fields["planned"] == "true", record.fields["reason"])
+      let reason: (Bool, String?) = (record.transition?.isPlanned == true, record.transition?.reason)
       switch record.kind {
-      case "start": for group in tenures.keys { tenures[group]?.spansRestart = true }
-      case "transition" where record.fields["to"] == "master":
+      case .start: for group in tenures.keys { tenures[group]?.spansRestart = true }
+      case .transition where record.transition?.to == .master:
         for group in concerned {
           if tenures[group]?.end == nil { tenures[group]?.end = reason }
           // No node misses its own promotion.
           tenures[group]?.spansRestart = false
           begin(node, in: group, at: record.time)
         }
-      case "transition" where record.fields["from"] == "master":
+      case .transition where record.transition?.from == .master:
         for group in concerned where tenures[group]?.master == node { tenures[group]?.end = reason }
       // A warning of this kind names a rival, who is no successor.
-      case "master" where record.level == .info:
-        guard let master = record.fields["node"] else { return }
+      case .master where record.level == .info:
+        guard let master = record.master?.node else { return }
         for group in concerned { begin(master, in: group, at: record.time) }
-      case "peer":
-        for (group, tenure) in tenures where tenure.master == record.fields["node"] {
-          switch record.fields["became"] {
-          case "dead", "released": tenures[group]?.end = (false, record.message)
-          case "left": tenures[group]?.end = (true, record.message)
-          case "alive": tenures[group]?.end = nil
+      case .peer:
+        for (group, tenure) in tenures where tenure.master == record.peer?.node {
+          switch record.peer?.became {
+          case .dead, .released: tenures[group]?.end = (false, record.message)
+          case .left: tenures[group]?.end = (true, record.message)
+          case .alive: tenures[group]?.end = nil
           default: break
           }
         }
@@ -107,9 +112,9 @@ struct MasterChange: Hashable, Sendable {
         return
       }
       var change = MasterChange(group: group, from: former.master, to: master, time: time)
-      (change.isPlanned, change.cause, change.wasMissed) = (
-        former.end?.isPlanned, former.end?.cause, former.spansRestart
-      )
+      change.isPlanned = former.end?.isPlanned
+      change.cause = former.end?.cause
+      change.wasMissed = former.spansRestart
       // A master whose agent ends without a word has failed.
       if former.spansRestart, former.master == node, former.end == nil { change.isPlanned = false }
       changes.append(change)

@@ -9,7 +9,7 @@ import Testing
 @testable import Agent
 @testable import Journal
 
-private func record(_ sequence: UInt64, _ kind: String = "peer", at seconds: Int64? = nil) -> EventRecord {
+private func record(_ sequence: UInt64, _ kind: EventKind = "peer", at seconds: Int64? = nil) -> EventRecord {
   EventRecord(
     sequence: sequence,
     time: Timestamp(milliseconds: (seconds ?? Int64(sequence)) * 1_000),
@@ -139,7 +139,7 @@ final class ArchiveTests {
     all[400].message = String(repeating: "long", count: 30_000)
     (all[701].kind, all[701].fields["stepMilliseconds"]) = ("clock", "-500000")
     for record in all { archive.keep(record) }
-    var filter = EventFilter(kind: "peer", until: .distantFuture)
+    var filter = EventFilter(kinds: [.peer], until: .distantFuture)
     var read: [EventRecord] = []
     for _ in 0..<10 {
       read = found(filter, before: all.suffix(150), limit: 70) + read

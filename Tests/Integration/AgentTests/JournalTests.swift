@@ -93,7 +93,7 @@ struct JournalTests {
   }
 
   /// Every kind of event, so that a new one without a wording or with a wrong group is noticed.
-  private static let events: [(Event, level: EventRecord.Level, group: String?, kind: String)] = [
+  private static let events: [(Event, level: EventRecord.Level, group: String?, kind: EventKind)] = [
     (.transition(group: "g", from: .backup, to: .fault, term: 1, reason: .listened), .warning, "g", "transition"),
     (.transition(group: "g", from: .backup, to: .master, term: 1, reason: .listened), .notice, "g", "transition"),
     (.handoverBegan(group: "g", to: "b", cause: .shutdown), .info, "g", "handover"),

@@ -16,14 +16,14 @@ import Testing
   )
 
   @Test func `fields are read whatever message and values contain`() {
-    #expect(events.map(\.kind) == ["lease", "lease", "configuration", "configuration"])
-    #expect(events.has("lease", ["cause": "x \"y\" kind=peer\n\\", "empty": "", "a": nil]))
+    #expect(events.map(\.kind.rawValue) == ["lease", "lease", "configuration", "configuration"])
+    #expect(events.has(.lease, ["cause": "x \"y\" kind=peer\n\\", "empty": "", "a": nil]))
   }
 
   @Test func `the kind and every given field must match`() {
-    #expect(events.matching("configuration", ["group": "web", "node": "beta"]).count == 1)
-    #expect(!events.has("configuration", ["group": "web", "node": "alpha"]))
-    #expect(!events.has("lease", ["node": "beta"]))
+    #expect(events.matching(.configuration, ["group": "web", "node": "beta"]).count == 1)
+    #expect(!events.has(.configuration, ["group": "web", "node": "alpha"]))
+    #expect(!events.has(.lease, ["node": "beta"]))
     #expect(events.map(\.isLeaseLoss) == [true, false, false, false])
     #expect(events.map(\.isReload) == [false, false, true, false])
   }

@@ -53,7 +53,7 @@ extension BatonTests {
 
         let after = try events(EventFilter(group: "web", from: anHourAgo))
         #expect(after.count > before.count && Array(after.prefix(before.count)) == before)
-        #expect(try events(EventFilter(kind: "start", from: anHourAgo)).map { $0.fields["end"] } == [nil, "agent"])
+        #expect(try events(EventFilter(kinds: [.start], from: anHourAgo)).map { $0.fields["end"] } == [nil, "agent"])
         // The agent's last sign of life may be older than that time.
         let past = try pair.baton(alpha, "why", "web", "--at", "\(time)").output
         #expect(past.contains("had been master of web") || past.contains("last known to be running"), "\(past)")

@@ -78,7 +78,7 @@ struct HostChangeTests {
       for connection in connections { #expect(connection.carries() && connection.answers()) }
       try pair.waitUntilSettled(master: alpha)
       pair.expectSameMaster(since: mark)
-      for kind in ["addresses", "lease"] { #expect(!pair.loggedEvents(of: alpha).has(kind)) }
+      for kind in [EventKind.addresses, .lease] { #expect(!pair.loggedEvents(of: alpha).has(kind)) }
     }
   }
 

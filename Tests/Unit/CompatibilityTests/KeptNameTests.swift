@@ -30,7 +30,7 @@ struct KeptNameTests {
   }
 
   @Test(arguments: Release.all) func `requests of the control socket, with their keys`(release: Release) throws {
-    let filter = EventFilter(group: "web", kind: "peer", node: "beta", from: .now, until: .now)
+    let filter = EventFilter(group: "web", kinds: [.peer], node: "beta", from: .now, until: .now)
     let earlier = EventFilter(before: EventPosition(time: .now, sequence: 1))
     let commands: [Command] = [
       .status(group: "web", watch: true), .handover(group: "web", to: "beta", force: true),
@@ -50,7 +50,7 @@ struct KeptNameTests {
 
   @Test(arguments: Release.all) func `kinds of events, with their fields`(release: Release) throws {
     let coded: [String] = sampleRecords.flatMap { record in
-      [record.kind] + record.fields.keys.map { "\(record.kind) \($0)" }
+      [record.kind.rawValue] + record.fields.keys.map { "\(record.kind) \($0)" }
     }
     try release.expect("events", among: coded)
   }

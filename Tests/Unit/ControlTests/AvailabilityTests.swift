@@ -8,7 +8,7 @@ import Testing
 @Suite("Reports on availability")
 struct AvailabilityReportTests {
   private func record(
-    _ kind: String,
+    _ kind: EventKind,
     _ fields: [String: String],
     ago span: Duration,
     group: String? = "web",

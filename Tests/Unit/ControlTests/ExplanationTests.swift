@@ -5,7 +5,7 @@ import Control
 import Testing
 
 @Suite struct ExplanationTests {
-  private func event(_ kind: String, ago seconds: Int, _ fields: [String: String] = [:]) -> EventRecord {
+  private func event(_ kind: EventKind, ago seconds: Int, _ fields: [String: String] = [:]) -> EventRecord {
     let time = Samples.status.time + .seconds(-seconds)
     return EventRecord(sequence: 1, time: time, level: .info, group: "web", kind: kind, message: "", fields: fields)
   }

@@ -27,7 +27,7 @@ struct RequestTests {
           since: nil,
           limit: 5,
           follow: false,
-          matching: EventFilter(group: "web", kind: "peer", node: "b", from: Samples.time, until: Samples.time)
+          matching: EventFilter(group: "web", kinds: [.peer], node: "b", from: Samples.time, until: Samples.time)
         ),
         #"{"command":"events","from":"2026-01-02T03:04:05.678Z","group":"web","kind":"peer","limit":5,"node":"b","#
           + #""until":"2026-01-02T03:04:05.678Z","version":1}"#

@@ -32,7 +32,7 @@ struct EventTableTests {
       + hostEvents.map { $0.record(sequence: 1, at: time) }
     expectSame(
       documented,
-      records.map { [$0.kind, $0.level.rawValue, $0.fields.keys.sorted().joined(separator: " ")] }
+      records.map { [$0.kind.rawValue, $0.level.rawValue, $0.fields.keys.sorted().joined(separator: " ")] }
     )
   }
 }

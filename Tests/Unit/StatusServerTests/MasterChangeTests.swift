@@ -7,13 +7,13 @@ import Testing
 
 @Suite("Page: last failover")
 struct MasterChangeTests {
-  private typealias Step = (kind: String, fields: [String: String])
+  private typealias Step = (kind: EventKind, fields: [String: String])
 
-  private static let elected: Step = ("transition", ["to": "master", "planned": "false", "reason": "no master"])
-  private static let failed: Step = ("transition", ["from": "master", "planned": "false", "reason": "probe fails"])
-  private static let failback: Step = ("transition", ["to": "master", "planned": "true", "reason": "preempted"])
-  private static let beta: Step = ("master", ["node": "beta"])
-  private static let start: Step = ("start", [:])
+  private static let elected: Step = (.transition, ["to": "master", "planned": "false", "reason": "no master"])
+  private static let failed: Step = (.transition, ["from": "master", "planned": "false", "reason": "probe fails"])
+  private static let failback: Step = (.transition, ["to": "master", "planned": "true", "reason": "preempted"])
+  private static let beta: Step = (.master, ["node": "beta"])
+  private static let start: Step = (.start, [:])
 
   /// The headline after these events, which are a minute apart and end a minute ago.
   private func headline(_ steps: Step...) -> String {
@@ -33,7 +33,7 @@ struct MasterChangeTests {
   }
 
   @Test func `a drill does not hide the failover`() {
-    let mark: Step = ("drill", ["phase": "running", "forSeconds": "90"])
+    let mark: Step = (.drill, ["phase": "running", "forSeconds": "90"])
     let text: String = headline(Self.elected, Self.failed, Self.beta, mark, Self.elected)
     #expect(text.contains("Last failover 3 min ago") && text.contains("Last drill 60 s ago"))
   }
@@ -45,7 +45,7 @@ struct MasterChangeTests {
   }
 
   @Test func `a third node knows a failover by the master's death`() {
-    let text: String = headline(Self.beta, ("peer", ["node": "beta", "became": "dead"]), ("master", ["node": "gamma"]))
+    let text: String = headline(Self.beta, (.peer, ["node": "beta", "became": "dead"]), (.master, ["node": "gamma"]))
     #expect(text.contains("Last failover 60 s ago:</b> web from beta to gamma (peer event)"))
   }
 

@@ -144,7 +144,7 @@ enum Sample {
       time: time,
       level: .notice,
       group: "web",
-      kind: "transition",
+      kind: .transition,
       message: message,
       fields: [:]
     )

@@ -18,7 +18,7 @@ final class StatusSummary: Sendable {
   }
 
   func noteEvent(_ record: EventRecord) {
-    guard manager.isThere, record.kind == "transition" else { return }
+    guard manager.isThere, record.kind == .transition else { return }
     debouncer.schedule { [status, manager] in
       status.look { look in
         if case .success(let snapshot) = look { manager.status(Self.line(snapshot)) }

@@ -49,19 +49,14 @@ package struct AliveMark: Codable {
 
 /// How the agent before this one ended.
 package struct FormerRun: Hashable, Sendable, CustomStringConvertible {
-  enum End: String {
-    case inOrder = "in order"
-    /// The agent died, and the host went on.
-    case alone = "agent"
-    /// The host lost power, or its kernel crashed.
-    case withHost = "host"
-  }
-
   /// Nothing is known of the time between this and the start.
   let aliveUntil: Timestamp
-  let end: End
+  let end: StartPayload.End
 
-  init(aliveUntil: Timestamp, end: End) { (self.aliveUntil, self.end) = (aliveUntil, end) }
+  init(aliveUntil: Timestamp, end: StartPayload.End) {
+    self.aliveUntil = aliveUntil
+    self.end = end
+  }
 
   init(_ mark: AliveMark, boot: String) {
     self.init(aliveUntil: mark.time, end: mark.hasLeft ? .inOrder : mark.boot == boot ? .alone : .withHost)

@@ -25,7 +25,9 @@ struct JournalSearch {
 
   /// - Parameter present: The records that the agent has in its memory, oldest first.
   init(_ limit: Int, matching filter: EventFilter, present: [EventRecord]) {
-    (self.filter, awaited, room) = (filter, filter.before, limit)
+    self.filter = filter
+    awaited = filter.before
+    room = limit
     for record in present.reversed() where !isDone {
       known.insert(record.position)
       take(record)
@@ -73,7 +75,7 @@ struct JournalSearch {
   }
 
   private mutating func chooseWords() {
-    let kinds: Set<String> = awaited == nil ? filter.kinds : []
+    let kinds: Set<EventKind> = awaited == nil ? filter.kinds : []
     let position: [String] = awaited.map { ["\"sequence\":\($0.sequence),"] } ?? []
     let all: [String] = kinds.union(ClockCorrection.kinds).map { "\"kind\":\"\($0)\"" } + position
     words = kinds.isEmpty && position.isEmpty ? [] : all

@@ -3,6 +3,7 @@
 import Base
 import Control
 import Election
+import Heartbeats
 import Outages
 
 extension Event {
@@ -20,7 +21,7 @@ extension Event {
 
   var level: EventRecord.Level {
     switch self {
-    // A witness has no part in it.
+    // This is the normal state of a witness.
     case .transition(_, _, _, _, .ineligible(.notParticipating)): .info
     case .transition(_, _, let to, _, _): to == .fault ? .warning : .notice
     case .handoverBegan, .masterSeen, .peerAlive, .peerLeft, .maintenance, .reconfigured: .info
@@ -75,36 +76,35 @@ extension Event {
     }
   }
 
-  /// What sort of event it is, for scripts.
-  var kind: String {
+  var kind: EventKind {
     switch self {
-    case .transition: "transition"
-    case .handoverBegan, .handoverFailed: "handover"
-    case .kept: "kept"
-    case .rideThrough: "ride-through"
-    case .movePending: "pending"
-    case .primary: "primary"
-    case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: "draining"
-    case .masterSeen, .vacant, .rivalSeen: "master"
-    case .termRefused: "term"
-    case .addressRepaired, .addressFault, .addressesFailed: "addresses"
-    case .addressClaimed: "conflict"
-    case .heartbeatsBlocked, .unknownHolder, .vipUnanswered: "blocked"
-    case .promotionRefused: "promotion"
-    case .peerAlive, .peerRestarted, .peerDead, .peerLeft, .peerObituary: "peer"
-    case .nearMiss: "near-miss"
-    case .probeChanged, .probeSeen, .probeWeighs: "probe"
-    case .serviceFull: "full"
-    case .failureFollows: "follows-vip"
-    case .linkChanged: "link"
-    case .maintenance: "maintenance"
-    case .late, .stoodStill: "late"
-    case .timeoutChanged: "timeout"
-    case .leaseLost: "lease"
-    case .damped: "lapse"
-    case .arbiterDisputed: "arbiter"
-    case .reconfigured, .configurationsDisagree, .addressesDropped: "configuration"
-    case .defect: "defect"
+    case .transition: .transition
+    case .handoverBegan, .handoverFailed: .handover
+    case .kept: .kept
+    case .rideThrough: .rideThrough
+    case .movePending: .pending
+    case .primary: .primary
+    case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: .draining
+    case .masterSeen, .vacant, .rivalSeen: .master
+    case .termRefused: .term
+    case .addressRepaired, .addressFault, .addressesFailed: .addresses
+    case .addressClaimed: .conflict
+    case .heartbeatsBlocked, .unknownHolder, .vipUnanswered: .blocked
+    case .promotionRefused: .promotion
+    case .peerAlive, .peerRestarted, .peerDead, .peerLeft, .peerObituary: .peer
+    case .nearMiss: .nearMiss
+    case .probeChanged, .probeSeen, .probeWeighs: .probe
+    case .serviceFull: .full
+    case .failureFollows: .followsVIP
+    case .linkChanged: .link
+    case .maintenance: .maintenance
+    case .late, .stoodStill: .late
+    case .timeoutChanged: .timeout
+    case .leaseLost: .lease
+    case .damped: .lapse
+    case .arbiterDisputed: .arbiter
+    case .reconfigured, .configurationsDisagree, .addressesDropped: .configuration
+    case .defect: .defect
     }
   }
 
@@ -179,38 +179,38 @@ extension Event {
   var fields: [String: String] {
     switch self {
     case .transition(_, let from, let to, let term, let reason):
-      [
-        "from": "\(from)", "to": "\(to)", "term": "\(term)", "reason": "\(reason)", "origin": reason.origin.rawValue,
-        "planned": "\(reason.isPlanned)",
-      ]
+      TransitionPayload(
+        from: TransitionPayload.State(from),
+        to: TransitionPayload.State(to),
+        term: term,
+        cause: OutageCause(reason.origin, isPlanned: reason.isPlanned, "\(reason)")
+      ).fields
     case .handoverBegan(_, let to, let cause): ["to": to, "cause": "\(cause)"]
     case .handoverFailed(_, let to, let cause): ["to": to, "cause": cause]
     case .drainBegan, .drainEnded, .drainSkipped, .forwardingFailed: drainText?.fields ?? [:]
     case .kept(_, let ineligibility): ["reason": "\(ineligibility)"]
-    case .masterSeen(_, let node, let term), .termRefused(_, let node, let term): ["node": node, "term": "\(term)"]
-    case .vacant(_, let span): ["vacantMicroseconds": "\(span.nanoseconds / 1000)"]
+    case .masterSeen(_, let node, let term): MasterPayload(node: node, term: term).fields
+    case .termRefused(_, let node, let term): ["node": node, "term": "\(term)"]
+    case .vacant(_, let span): MasterPayload(vacancy: span).fields
     case .movePending(_, let move): move.map { ["node": $0.node, "cause": $0.cause.rawValue] } ?? [:]
-    case .rideThrough(_, let node, let step): step.fields(about: node)
+    case .rideThrough(_, let node, let step): step.payload(about: node).fields
     case .primary(_, let news): news.fields
-    case .rivalSeen(_, let node): ["node": node]
-    case .heartbeatsBlocked(_, let node): ["node": node]
-    case .unknownHolder(_, let mac): ["node": mac.description, "stranger": "true"]
-    case .vipUnanswered(_, let node, let span): ["node": node, "silenceMicroseconds": "\(span.nanoseconds / 1000)"]
+    case .rivalSeen(_, let node): MasterPayload(rival: node).fields
+    case .heartbeatsBlocked(_, let node): BlockedPayload(node: node).fields
+    case .unknownHolder(_, let mac): BlockedPayload(node: mac.description).fields
+    case .vipUnanswered(_, let node, let span): BlockedPayload(node: node, silence: span).fields
     case .addressRepaired(_, let address): ["address": "\(address.address)", "interface": address.interface]
     case .addressFault(_, let address, let bar):
       ["address": "\(address.address)", "interface": address.interface]
         .merging(bar.map { ["cause": "\($0)"] } ?? [:]) { first, _ in first }
     case .addressesFailed(_, let cause), .promotionRefused(_, let cause): ["cause": cause]
     case .addressClaimed(_, let claim, _): ["address": "\(claim.address)", "owner": claim.owner]
-    case .peerAlive(let node): ["node": node, "became": "alive"]
-    case .peerRestarted(let node): ["node": node, "became": "restarted"]
-    case .peerLeft(let node): ["node": node, "became": "left"]
-    case .peerObituary(let node): ["node": node, "became": "released"]
+    case .peerAlive(let node): PeerPayload(node: node, became: .alive).fields
+    case .peerRestarted(let node): PeerPayload(node: node, became: .restarted).fields
+    case .peerLeft(let node): PeerPayload(node: node, became: .left).fields
+    case .peerObituary(let node): PeerPayload(node: node, became: .released).fields
     case .peerDead(let node, let silence, let challenges):
-      [
-        "node": node, "became": "dead", "silenceMicroseconds": "\(silence.nanoseconds / 1000)",
-        "challenges": "\(challenges)",
-      ]
+      PeerPayload(dead: node, silence: silence, challenges: challenges).fields
     case .nearMiss(let node, let call):
       [
         "node": node, "silenceMicroseconds": "\(call.silence.nanoseconds / 1000)",
@@ -223,9 +223,9 @@ extension Event {
     case .stoodStill(let span, let node):
       ["latenessMicroseconds": "\(span.nanoseconds / 1000)", "node": node]
     case .timeoutChanged(let timeout): timeout.fields
-    case .leaseLost(.expired): ["cause": "expired"]
-    case .leaseLost(.quorumExpired): ["cause": "mandate"]
-    case .leaseLost(.refused(let cause)): ["cause": cause]
+    case .leaseLost(.expired): LeasePayload(cause: "expired").fields
+    case .leaseLost(.quorumExpired): LeasePayload(cause: "mandate").fields
+    case .leaseLost(.refused(let cause)): LeasePayload(cause: cause).fields
     case .damped(_, let losses, let time):
       ["times": "\(losses)", "provingMilliseconds": "\(time.nanoseconds / 1_000_000)"]
     case .arbiterDisputed(let dispute): dispute.map { ["node": $0.node] } ?? [:]
@@ -234,6 +234,17 @@ extension Event {
       ["node": node, "address": disagreement.address.addressOrPort, "count": "\(disagreement.count)"]
     case .addressesDropped(_, let missing, let node): ["node": node, "addresses": "\(missing)"]
     case .defect(let what): ["cause": what]
+    }
+  }
+}
+
+extension TransitionPayload.State {
+  fileprivate init(_ state: GroupState) {
+    switch state {
+    case .initial: self = .initial
+    case .backup: self = .backup
+    case .master: self = .master
+    case .fault: self = .fault
     }
   }
 }

@@ -26,9 +26,9 @@ package enum HostEvent: Sendable {
   case gateRestored
   /// An address of this node does not work, or works again.
   case ownAddress(IPAddress, OwnAddresses.Fault?)
-  /// This host does not let heartbeats from one address to another go, or does again.
+  /// Sending heartbeats on a path fails, or works again.
   case heartbeats(from: IPAddress, to: IPAddress, SendingFaults.News)
-  /// Something became of a route or a rule of a group.
+  /// A group's route or rule changed.
   case routing(RoutingNews)
   /// Something happened to a virtual service of a group.
   case service(ServiceEvent)
@@ -36,20 +36,20 @@ package enum HostEvent: Sendable {
   case arbiter(ArbiterState)
   /// Some of the arbiter's endpoints belong to another cluster, or none does any more.
   case strayEndpoints(String?)
-  /// A probe could not ask, because this host had run out of something.
+  /// A probe could not run, because this host lacks a resource.
   case shortage(String)
   /// Connections were reset after a move: of one group, or of many.
   case reset(group: String?, ResetCount)
   /// A client used the action token, or tried to.
   case action(ActionEvent)
-  /// Something became of a session with a router.
+  /// A BGP session changed.
   case bgp(BGPEvent)
-  /// Something became of a group in the cloud.
+  /// A group's cloud provider reported a result.
   case provider(group: String, ProviderEvent)
   /// An outage that this node or another one has measured, as it is known at some time of this node's clock.
   case outage(MeasuredOutage, by: String, at: Instant)
 
-  /// This agent began; with what its predecessor left.
+  /// This agent started, after the given previous run.
   case started(version: String, after: FormerRun?)
   /// A configuration comes into force, at the request of a user or a signal.
   case reloaded(by: String, changes: [String])
@@ -125,29 +125,29 @@ package enum HostEvent: Sendable {
     if case .agentDied(let report) = self { report.time } else { nil }
   }
 
-  private var kind: String {
+  private var kind: EventKind {
     switch self {
-    case .agentDied: "agent"
-    case .guardian: "guardian"
-    case .gateRestored: "lease"
-    case .hookRan, .hookSkipped: "hook"
-    case .program: "program"
-    case .ownAddress, .heartbeats: "path"
-    case .routing: "routes"
+    case .agentDied: .agent
+    case .guardian: .guardian
+    case .gateRestored: .lease
+    case .hookRan, .hookSkipped: .hook
+    case .program: .program
+    case .ownAddress, .heartbeats: .path
+    case .routing: .routes
     case .service(let event): event.kind
-    case .arbiter, .strayEndpoints: "arbiter"
-    case .shortage: "shortage"
-    case .reset: "reset"
-    case .action: "action"
-    case .bgp: "bgp"
-    case .provider: "provider"
-    case .outage(let outage, _, _): outage.isUncertain ? "uncertain" : "outage"
-    case .groupsAdded, .groupRenamed: "group"
-    case .started: "start"
-    case .reloaded: "configuration"
-    case .clockSet: "clock"
-    case .recorded: "recording"
-    case .drill: "drill"
+    case .arbiter, .strayEndpoints: .arbiter
+    case .shortage: .shortage
+    case .reset: .reset
+    case .action: .action
+    case .bgp: .bgp
+    case .provider: .provider
+    case .outage(let outage, _, _): outage.isUncertain ? .uncertain : .outage
+    case .groupsAdded, .groupRenamed: .group
+    case .started: .start
+    case .reloaded: .configuration
+    case .clockSet: .clock
+    case .recorded: .recording
+    case .drill: .drill
     }
   }
 
@@ -201,11 +201,14 @@ package enum HostEvent: Sendable {
   private var fields: [String: String] {
     switch self {
     case .agentDied(let report):
-      [
-        "pid": "\(report.pid)", "end": "\(report.end)", "tookMicroseconds": "\(report.took.nanoseconds / 1000)",
-        "obituaries": "\(report.obituaries)", "restarts": "\(report.restarts)",
-        "failures": report.failures.joined(separator: "; "),
-      ]
+      AgentDeathPayload(
+        pid: Int(report.pid),
+        end: "\(report.end)",
+        took: report.took,
+        obituaries: Int(report.obituaries),
+        restarts: Int(report.restarts),
+        failures: report.failures
+      ).fields
     case .guardian(.replaced(let old, let end, let new, let took)):
       ["pid": "\(old)", "end": "\(end)", "by": "\(new)", "tookMicroseconds": "\(took.nanoseconds / 1000)"]
     case .guardian(.missing(let old, let end, let cause)): ["pid": "\(old)", "end": "\(end)", "cause": cause]
@@ -222,21 +225,19 @@ package enum HostEvent: Sendable {
     case .action(let event): event.fields
     case .bgp(let event): event.fields
     case .provider(_, let event): event.fields
-    case .outage(let outage, let node, let now): outage.fields(by: node, at: now)
+    case .outage(let outage, let node, let now): outage.payload(by: node, at: now).fields
     case .arbiter(let arbiter):
       ["endpoint": arbiter.endpoint].merging(arbiter.fault.map { ["cause": $0] } ?? [:]) { old, _ in old }
     case .strayEndpoints(let text): text.map { ["cause": $0] } ?? [:]
     case .shortage(let cause): ["cause": cause]
     case .reset(_, let count): ["aborted": "\(count.aborted)", "tickled": "\(count.tickled)"]
-    case .started(let version, nil): ["version": version]
-    case .started(let version, let former?):
-      ["version": version, "aliveUntil": "\(former.aliveUntil)", "end": former.end.rawValue]
-    case .reloaded(let requester, let changes): ["by": requester, "changes": changes.joined(separator: "; ")]
-    case .clockSet(let step): ["stepMilliseconds": "\(step.nanoseconds / 1_000_000)"]
-    case .drill(let mark?): ["phase": "running", "forSeconds": "\(mark.seconds)"]
-    case .groupsAdded: [:]
-    case .groupRenamed(_, let former): ["from": former]
-    case .drill(nil): ["phase": "ended"]
+    case .started(let version, let former):
+      StartPayload(version: version, aliveUntil: former?.aliveUntil, end: former?.end).fields
+    case .reloaded(let requester, let changes): ReloadPayload(requester: requester, changes: changes).fields
+    case .clockSet(let step): ClockPayload(step: step).fields
+    case .drill(let mark): DrillPayload(seconds: mark?.seconds).fields
+    case .groupsAdded: GroupPayload(formerName: nil).fields
+    case .groupRenamed(_, let former): GroupPayload(formerName: former).fields
     case .recorded(let path, let cause): ["path": path, "cause": cause]
     case .hookRan(_, let hook, let run):
       ["hook": hook, "result": run.result, "tookMilliseconds": "\(run.tookMilliseconds)"]

@@ -1,4 +1,4 @@
-// An outage as the journal has it.
+// The journal record of an outage.
 
 import Base
 import Control
@@ -20,12 +20,7 @@ extension MeasuredOutage {
   }
 
   /// - Parameter node: The node that measured it.
-  func fields(by node: String, at now: Instant) -> [String: String] {
-    var fields: [String: String] = [
-      "id": String(id, radix: 16), "node": node, "ageMicroseconds": "\((now - from).nanoseconds / 1_000)",
-      "origin": cause.origin.rawValue, "planned": "\(cause.isPlanned)", "cause": cause.text,
-    ]
-    fields["lengthMicroseconds"] = length.map { "\($0.nanoseconds / 1_000)" }
-    return fields
+  func payload(by node: String, at now: Instant) -> OutagePayload {
+    OutagePayload(id: String(id, radix: 16), node: node, age: now - from, length: length, cause: cause)
   }
 }

@@ -1,6 +1,7 @@
 // The wording and the fields of the events about probes.
 
 import Base
+import Control
 import Election
 import Health
 
@@ -9,19 +10,18 @@ extension Event {
   var probeText: (sentence: String, fields: [String: String])? {
     switch self {
     case .probeChanged(_, let probe, let node, let isPassing, let detail):
-      var fields: [String: String] = ["probe": probe, "verdict": isPassing ? "passing" : "failing", "outcome": detail]
-      fields["of"] = node
+      let payload = ProbePayload(name: probe, of: node, isPassing: isPassing, outcome: detail)
       let place: String = node.map { " of \($0), run from this node," } ?? ""
-      return ("probe \(probe)\(place) \(isPassing ? "passes" : "fails: \(detail)")", fields)
+      return ("probe \(probe)\(place) \(isPassing ? "passes" : "fails: \(detail)")", payload.fields)
     case .probeSeen(_, let probe, let node, let verdict):
       let isPassing: Bool = verdict == .passed
       return (
         "probe \(probe) of this node, run from \(node), \(isPassing ? "passes" : "fails: \(verdict)")",
-        ["probe": probe, "by": node, "verdict": isPassing ? "passing" : "failing", "outcome": "\(verdict)"]
+        ProbePayload(name: probe, by: node, isPassing: isPassing, outcome: "\(verdict)").fields
       )
     case .probeWeighs(_, let probe, let weight):
       let points: String = weight == 0 ? "nothing" : "\(weight)"
-      return ("probe \(probe) adds \(points) to the priority", ["probe": probe, "weight": "\(weight)"])
+      return ("probe \(probe) adds \(points) to the priority", ProbePayload(name: probe, weight: weight).fields)
     case .serviceFull(_, let probe, let isFull):
       let sentence: String =
         isFull

@@ -1,6 +1,7 @@
 // The events of a ride-through in words.
 
 import Base
+import Control
 import Election
 
 extension RideThroughStep {
@@ -18,15 +19,12 @@ extension RideThroughStep {
     }
   }
 
-  /// The facts, for scripts.
-  func fields(about node: String) -> [String: String] {
+  func payload(about node: String) -> RideThroughPayload {
     switch self {
-    case .began(let time): ["node": node, "phase": "began", "limitMilliseconds": "\(time.nanoseconds / 1_000_000)"]
-    case .returned(nil): ["node": node, "phase": "returned"]
-    case .returned(let time?):
-      ["node": node, "phase": "returned", "tookMilliseconds": "\(time.nanoseconds / 1_000_000)"]
-    case .cutOff(let time): ["node": node, "phase": "cut-off", "tookMilliseconds": "\(time.nanoseconds / 1_000_000)"]
-    case .final(let cause): ["node": node, "phase": "final", "cause": cause.word]
+    case .began(let time): RideThroughPayload(node: node, phase: .began, limit: time)
+    case .returned(let time): RideThroughPayload(node: node, phase: .returned, took: time)
+    case .cutOff(let time): RideThroughPayload(node: node, phase: .cutOff, took: time)
+    case .final(let cause): RideThroughPayload(node: node, phase: .final, cause: cause.word)
     }
   }
 }

@@ -10,7 +10,10 @@ package struct ServiceName: Hashable, Sendable, CustomStringConvertible {
   package let group: String
   package let service: String
 
-  package init(group: String, service: String) { (self.group, self.service) = (group, service) }
+  package init(group: String, service: String) {
+    self.group = group
+    self.service = service
+  }
 
   /// `web/http`
   package var description: String { "\(group)/\(service)" }
@@ -20,7 +23,10 @@ package struct ServiceEvent: Hashable, Sendable {
   package let name: ServiceName
   package let change: BalanceEvent
 
-  package init(name: ServiceName, change: BalanceEvent) { (self.name, self.change) = (name, change) }
+  package init(name: ServiceName, change: BalanceEvent) {
+    self.name = name
+    self.change = change
+  }
 }
 
 extension ServiceEvent {
@@ -31,12 +37,11 @@ extension ServiceEvent {
     }
   }
 
-  /// What sort of event it is: about a server, or the service.
-  package var kind: String {
+  package var kind: EventKind {
     switch change {
-    case .serverUp, .serverDown: "server"
-    case .drainBegan, .becameIdle, .resumed: "drain"
-    case .quorumLost, .quorumRegained: "service"
+    case .serverUp, .serverDown: .server
+    case .drainBegan, .becameIdle, .resumed: .drain
+    case .quorumLost, .quorumRegained: .service
     }
   }
 
@@ -65,18 +70,16 @@ extension ServiceEvent {
   }
 
   var fields: [String: String] {
-    var fields = ["service": name.service]
-    switch change {
-    case .serverUp(let server):
-      (fields["server"], fields["verdict"], fields["outcome"]) = (server.name, "passing", "passed")
+    let service = name.service
+    return switch change {
+    case .serverUp(let server): ["service": service, "server": server.name, "verdict": "passing", "outcome": "passed"]
     case .serverDown(let server, let outcome):
-      (fields["server"], fields["verdict"], fields["outcome"]) = (server.name, "failing", "\(outcome)")
+      ["service": service, "server": server.name, "verdict": "failing", "outcome": "\(outcome)"]
     case .quorumLost(let weight, let quorum, _), .quorumRegained(let weight, let quorum):
-      (fields["weight"], fields["quorum"]) = ("\(weight)", "\(quorum)")
-    case .drainBegan(let server, _): (fields["server"], fields["drain"]) = (server.name, "began")
-    case .becameIdle(let server, _): (fields["server"], fields["drain"]) = (server.name, "done")
-    case .resumed(let server): (fields["server"], fields["drain"]) = (server.name, "ended")
+      ["service": service, "weight": "\(weight)", "quorum": "\(quorum)"]
+    case .drainBegan(let server, _): ["service": service, "server": server.name, "drain": "began"]
+    case .becameIdle(let server, _): ["service": service, "server": server.name, "drain": "done"]
+    case .resumed(let server): ["service": service, "server": server.name, "drain": "ended"]
     }
-    return fields
   }
 }

@@ -1,6 +1,7 @@
 // Short interruptions of a master that has open connections to a VIP of each address family.
 
 import Base
+import Control
 import Testbed
 
 /// A short interruption of the master.
@@ -56,11 +57,11 @@ extension Cluster where Plan == ClusterPlan {
   package var hookRuns: Int { hosts.flatMap { StateHook.runs(on: $0) }.count }
 
   /// The hiccups that the successors have logged as ridden through.
-  package var returns: Int { rideThroughEvents.count { $0["tookMilliseconds"] != nil } }
+  package var returns: Int { rideThroughEvents.count { $0.rideThrough?.took != nil } }
 
   /// The provisional takeovers that have become final.
-  package var finalMoves: Int { rideThroughEvents.count { $0["phase"] == "final" } }
+  package var finalMoves: Int { rideThroughEvents.count { $0.rideThrough?.phase == .final } }
 
   /// The lines of both agents' logs about ride-through.
-  var rideThroughEvents: [LoggedEvent] { hosts.flatMap(loggedEvents).matching("ride-through") }
+  var rideThroughEvents: [LoggedEvent] { hosts.flatMap(loggedEvents).matching(.rideThrough) }
 }

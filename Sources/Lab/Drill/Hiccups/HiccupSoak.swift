@@ -15,7 +15,7 @@ package struct HiccupSoak: Sendable {
   /// The time between two looks at the logs.
   private static let period: Duration = .seconds(10)
   /// Some clients still write every 50 ms, so even the shortest takeover meets one.
-  private static let turns: Int = 10
+  private static let turns = 10
 
   /// - Parameter directory: Where `batond` is.
   package init(directory: String, duration: Duration) throws(DrillError) {
@@ -67,7 +67,7 @@ package struct HiccupSoak: Sendable {
     return [finding] + adaptation(timeouts, changes: timeoutEvents(on: cluster.alpha))
   }
 
-  private func timeoutEvents(on host: Host) -> [LoggedEvent] { agent.loggedEvents(on: host).matching("timeout") }
+  private func timeoutEvents(on host: Host) -> [LoggedEvent] { agent.loggedEvents(on: host).matching(.timeout) }
 
   /// Reports how often and how far alpha's timeout was lengthened, which would have delayed a failover. The result is empty
   /// for a release that reports no timeout.

@@ -28,7 +28,8 @@ package struct FloodMeasurement: Sendable {
       for realtime in [false, true] {
         var plan = ClusterPlan(interval: interval)
         plan.fixTimeout()
-        (plan.realtime, plan.probes) = (realtime, false)
+        plan.realtime = realtime
+        plan.probes = false
         for kind in kinds {
           narrate("flood: \(kind.rawValue), heartbeats every \(interval.readable)\(realtime ? ", realtime" : "")")
           findings.append(try judge(kind, plan, workspace, narrate))
@@ -43,10 +44,12 @@ package struct FloodMeasurement: Sendable {
     throws(DrillError) -> Finding
   {
     let margin = Timing(interval: plan.interval).gateMargin(tick: Timing.kernelTick)
-    var (result, runs) = (try flood(kind, plan, workspace), 1)
+    var result = try flood(kind, plan, workspace)
+    var runs = 1
     while kind != .nothing, !result.isHarmless, result.pause > margin, runs < Self.mostRuns {
       narrate("not judged yet, because this machine was busy (\(result.text)); once more")
-      (result, runs) = (try flood(kind, plan, workspace), runs + 1)
+      result = try flood(kind, plan, workspace)
+      runs = runs + 1
     }
     return Finding(
       subject: "\(kind.rawValue), \(plan.interval.readable)\(plan.realtime ? ", realtime" : "")",
@@ -106,7 +109,8 @@ package struct FloodMeasurement: Sendable {
     let sent = Result { () throws(DrillError) in
       try Flood.send(datagrams, rate: kind == .nothing ? 0 : rate, for: duration, in: cluster.lab)
     }
-    let (pause, flood) = (try processors.stop().longest, try sent.get())
+    let pause = try processors.stop().longest
+    let flood = try sent.get()
     let span = (MonotonicClock.now - began).milliseconds * 1_000_000
     let shares = zip(families, used).map { Double(ResourceUse.processorTime(of: $0) &- $1) / span * 100 }
     // A lease lost at the end shows a little later.
@@ -127,5 +131,5 @@ package struct FloodMeasurement: Sendable {
 extension EventRecord {
   /// Whether a master gives a group up against its will. Where nothing else fails it has lost its lease: the event `lease` tells that
   /// only where its kernel was first to notice.
-  var isForcedStepDown: Bool { kind == "transition" && fields["from"] == "master" && fields["planned"] == "false" }
+  var isForcedStepDown: Bool { transition?.from == .master && transition?.isPlanned == false }
 }

@@ -8,14 +8,14 @@ import Testbed
 package struct MemoryMeasurement: Sendable {
   let agent: Baton
   /// How many operations each of the two rounds has. The first has to fill the agent's 1,000 recent events.
-  package var operations: Int = 2_000
+  package var operations = 2_000
   /// How many files of 1 MiB the full journal has.
-  package var files: Int = 16
+  package var files = 16
   package var fallbackService: [String]?
 
   /// The allowed growth of the heap in the second round, and of the peak during a report, in KiB.
-  private static let growthBudget: Int = 256
-  private static let reportBudget: Int = 4_096
+  private static let growthBudget = 256
+  private static let reportBudget = 4_096
 
   package init(agent: Baton) { self.agent = agent }
 
@@ -26,14 +26,18 @@ package struct MemoryMeasurement: Sendable {
     init(of pid: Int) {
       let lines: [Substring] = (Files.text(of: "/proc/\(pid)/status") ?? "").split(separator: "\n")
       func value(_ key: String) -> Int { lines.first { $0.hasPrefix(key) }.flatMap { Int($0.filter(\.isNumber)) } ?? 0 }
-      (heap, shared, code, peak) = (value("RssAnon:"), value("RssShmem:"), value("RssFile:"), value("VmHWM:"))
+      heap = value("RssAnon:")
+      shared = value("RssShmem:")
+      code = value("RssFile:")
+      peak = value("VmHWM:")
     }
   }
 
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     // Long enough that a busy machine brings no failover into the figures.
     var plan = ClusterPlan(interval: .milliseconds(300))
-    (plan.probes, plan.preempt) = (false, false)
+    plan.probes = false
+    plan.preempt = false
     let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { cluster.tearDown() }
     try cluster.settle()
@@ -69,7 +73,7 @@ package struct MemoryMeasurement: Sendable {
 
   /// Moves the group to whichever host does not have it. That is refused until the last move is over.
   private func handOver(_ cluster: Cluster<ClusterPlan>) throws(DrillError) {
-    var refusal: String = ""
+    var refusal = ""
     let isDone: Bool = MonotonicClock.wait(atMost: .seconds(30), every: .milliseconds(5)) {
       do throws(ControlError) {
         _ = try agent.client(of: cluster.alpha).handover(group: ClusterPlan.groupName(0))
@@ -83,7 +87,9 @@ package struct MemoryMeasurement: Sendable {
   }
 
   private func growth(of host: Host, in round: Int, from before: Memory, to after: Memory) -> Finding {
-    let (heap, shared, code) = (after.heap - before.heap, after.shared - before.shared, after.code - before.code)
+    let heap = after.heap - before.heap
+    let shared = after.shared - before.shared
+    let code = after.code - before.code
     return Finding(
       subject: "\(host.name), round \(round)",
       measured: "grew by \(heap) KiB of heap, \(shared) KiB of flight recorder, \(code) KiB of program pages",
@@ -97,10 +103,13 @@ package struct MemoryMeasurement: Sendable {
     let outages: Int = try fillJournal(of: host)
     // Begins the peak anew (proc_pid_clear_refs(5)).
     try Tool.run(["sh", "-c", "echo 5 > /proc/\(pid)/clear_refs"])
-    let (before, began) = (Memory(of: pid), MonotonicClock.now)
+    let before = Memory(of: pid)
+    let began = MonotonicClock.now
     let reported: Int = try agent.report(on: host).split(separator: "\n").count { $0.hasSuffix(Self.cause) }
-    let (after, took) = (Memory(of: pid), MonotonicClock.now - began)
-    let (peak, kept) = (after.peak - before.peak, after.heap - before.heap)
+    let after = Memory(of: pid)
+    let took = MonotonicClock.now - began
+    let peak = after.peak - before.peak
+    let kept = after.heap - before.heap
     return Finding(
       subject: "report over \(files) MiB",
       measured: "\(reported) of \(outages) outages in \(took.readable); peak \(peak) KiB higher, \(kept) KiB kept",
@@ -110,27 +119,27 @@ package struct MemoryMeasurement: Sendable {
     )
   }
 
-  private static let cause: String = "written by the drill"
+  private static let cause = "written by the drill"
 
   /// Fills the journal with old files that record one outage a second, and returns the number of outages.
   private func fillJournal(of host: Host) throws(DrillError) -> Int {
     let start = Timestamp.now + .seconds(-7 * 86_400)
-    var count: Int = 0
+    var count = 0
     for _ in 0..<files {
-      let name: String = "\((start + .seconds(count)).milliseconds).jsonl"
+      let name = "\((start + .seconds(count)).milliseconds).jsonl"
+      let moves: [(TransitionPayload.State, TransitionPayload.State)] = [(.master, .backup), (.backup, .master)]
+      let cause = OutageCause(.people, isPlanned: true, Self.cause)
       var bytes: [UInt8] = []
       while bytes.count < (1 << 20) - 1_024 {
-        for (step, (from, to)) in [("master", "backup"), ("backup", "master")].enumerated() {
+        for (step, (from, to)) in moves.enumerated() {
           let record = EventRecord(
             sequence: UInt64(2 * count + step + 1),
             time: start + .milliseconds(1_000 * count + 10 * step),
             level: .notice,
             group: ClusterPlan.groupName(0),
-            kind: "transition",
+            kind: .transition,
             message: "\(ClusterPlan.groupName(0)): \(from) -> \(to) (term \(count)): \(Self.cause)",
-            fields: [
-              "from": from, "to": to, "term": "\(count)", "reason": Self.cause, "origin": "people", "planned": "true",
-            ]
+            fields: TransitionPayload(from: from, to: to, term: UInt64(count), cause: cause).fields
           )
           do throws(ProtocolError) { bytes += try record.encoded() } catch {
             throw DrillError("write", name, "\(error)")

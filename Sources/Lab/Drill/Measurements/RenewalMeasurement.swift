@@ -1,6 +1,7 @@
 // Measures the idle cost of renewing the lease, and whether renewal survives another program's large ruleset.
 
 import Base
+import Control
 import Election
 import Settings
 import Testbed
@@ -17,8 +18,8 @@ package struct RenewalMeasurement: Sendable {
   /// The server to use where nginx is not installed; see `Service`.
   package var fallbackService: [String]?
 
-  private static let addresses: Int = 60_000
-  private static let rounds: Int = 5
+  private static let addresses = 60_000
+  private static let rounds = 5
 
   package init(agent: Baton) {
     self.agent = agent
@@ -56,7 +57,7 @@ package struct RenewalMeasurement: Sendable {
     defer { cluster.tearDown() }
     let nft: [String] = ["ip", "netns", "exec", cluster.alpha.namespace, "timeout", "20", "nft"]
     let before: Int = lostLeases(cluster)
-    var listed: Int = 0
+    var listed = 0
     for _ in 0..<Self.rounds {
       try Tool.run(nft + ["-f", path])
       if (try? Tool.run(nft + ["list", "ruleset"])) != nil { listed += 1 }
@@ -73,7 +74,7 @@ package struct RenewalMeasurement: Sendable {
   }
 
   private func lostLeases(_ cluster: Cluster<ClusterPlan>) -> Int {
-    agent.loggedEvents(on: cluster.alpha).matching("transition", ["from": "master"]).count
+    agent.loggedEvents(on: cluster.alpha).count { $0.transition?.from == .master }
   }
 
   private func idle(

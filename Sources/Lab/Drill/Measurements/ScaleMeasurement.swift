@@ -30,18 +30,25 @@ package struct ScaleMeasurement: Sendable {
       groups == 1 ? "\(addresses) addresses in a group" : "\(groups) groups"
     }
 
-    package init(groups: Int, addresses: Int = 1) { (self.groups, self.addresses) = (groups, addresses) }
+    package init(groups: Int, addresses: Int = 1) {
+      self.groups = groups
+      self.addresses = addresses
+    }
 
     /// The default loads.
     package static let all: [Load] = {
-      var (thousand, thousands, addresses) = (
-        Load(groups: 1_000), Load(groups: 5_000), Load(groups: 1, addresses: 10_000)
-      )
-      (thousand.start, thousand.powerOff) = (.seconds(2), .milliseconds(250))
-      (thousand.handover, thousand.processor) = (.milliseconds(600), 10)
-      (thousands.start, thousands.powerOff) = (.seconds(10), .milliseconds(1_800))
+      var thousand = Load(groups: 1_000)
+      var thousands = Load(groups: 5_000)
+      var addresses = Load(groups: 1, addresses: 10_000)
+      thousand.start = .seconds(2)
+      thousand.powerOff = .milliseconds(250)
+      thousand.handover = .milliseconds(600)
+      thousand.processor = 10
+      thousands.start = .seconds(10)
+      thousands.powerOff = .milliseconds(1_800)
       thousands.shortestInterval = .milliseconds(500)
-      (addresses.powerOff, addresses.processor) = (.milliseconds(800), 5)
+      addresses.powerOff = .milliseconds(800)
+      addresses.processor = 5
       return [thousand, thousands, addresses]
     }()
   }
@@ -64,7 +71,9 @@ package struct ScaleMeasurement: Sendable {
     for load in loads {
       var plan = ClusterPlan(interval: max(interval, load.shortestInterval))
       narrate("scale: \(load.title), a heartbeat every \(plan.interval.readable), \(duration.readable) of rest")
-      (plan.groups, plan.addresses, plan.probes) = (load.groups, load.addresses, false)
+      plan.groups = load.groups
+      plan.addresses = load.addresses
+      plan.probes = false
       plan.hasWitness = hasWitness
       let cluster = Cluster(in: try Lab(workspace: workspace, size: hasWitness ? 3 : 2), plan: plan, agent: agent)
       defer { cluster.tearDown() }
@@ -84,7 +93,8 @@ package struct ScaleMeasurement: Sendable {
   private func measure(_ load: Load, _ cluster: Cluster<ClusterPlan>, startedAt began: Instant) throws(DrillError)
     -> [Finding]
   {
-    let (alpha, beta) = (cluster.alpha, cluster.beta)
+    let alpha = cluster.alpha
+    let beta = cluster.beta
     let start = try time(since: began, until: alpha, has: load, cluster)
     // Announcements go on for some seconds.
     MonotonicClock.sleep(for: .seconds(6))
@@ -151,7 +161,8 @@ package struct ScaleMeasurement: Sendable {
   private func rest(_ agent: ChildProcess) -> Double {
     let family = agent.family
     let time = { ResourceUse.processorTime(of: family) }
-    let (began, before) = (MonotonicClock.now, time())
+    let began = MonotonicClock.now
+    let before = time()
     MonotonicClock.sleep(for: duration)
     return Double(time() &- before) / Double((MonotonicClock.now - began).nanoseconds) * 100
   }
@@ -159,7 +170,8 @@ package struct ScaleMeasurement: Sendable {
   /// Gives one host after the other a file with one more address.
   private func reload(to load: Load, _ cluster: Cluster<ClusterPlan>) throws(DrillError) {
     var plan = cluster.plan
-    (plan.groups, plan.addresses) = (load.groups, load.addresses)
+    plan.groups = load.groups
+    plan.addresses = load.addresses
     for (host, process) in zip(cluster.hosts, cluster.orderedDaemons) {
       try agent.configure(host, in: cluster.lab, plan: plan)
       kill(process.pid, SIGHUP)
@@ -232,7 +244,7 @@ package struct ScaleMeasurement: Sendable {
       // An event has its reason only in words.
       let reason: String = event["reason"] ?? event["cause"] ?? ""
       return event.isLeaseLoss || reason.contains("no majority")
-        || event.matches("transition", ["from": "master"]) && reason.contains(" late")
+        || event.transition?.from == .master && reason.contains(" late")
     }
   }
 }

@@ -3,31 +3,30 @@
 import Control
 
 /// An event from the journal or from the log.
-package protocol ObservedEvent {
-  var kind: String { get }
+package protocol ObservedEvent: EventFacts {
   /// The value of a field. As in the log, `group` counts as one.
   subscript(field: String) -> String? { get }
 }
 
 extension ObservedEvent {
   /// - Parameter fields: The values that it must have; nil for a field that it must lack.
-  package func matches(_ kind: String, _ fields: KeyValuePairs<String, String?> = [:]) -> Bool {
+  package func matches(_ kind: EventKind, _ fields: KeyValuePairs<String, String?> = [:]) -> Bool {
     self.kind == kind && fields.allSatisfy { self[$0.key] == $0.value }
   }
 
   /// The other events of this kind are about a peer's configuration.
-  var isReload: Bool { matches("configuration", ["node": nil]) }
+  var isReload: Bool { matches(.configuration, ["node": nil]) }
 
   /// The repair of the gate has the same kind, but no cause.
-  var isLeaseLoss: Bool { kind == "lease" && self["cause"] != nil }
+  var isLeaseLoss: Bool { lease?.cause != nil }
 }
 
 extension Sequence where Element: ObservedEvent {
-  package func matching(_ kind: String, _ fields: KeyValuePairs<String, String?> = [:]) -> [Element] {
+  package func matching(_ kind: EventKind, _ fields: KeyValuePairs<String, String?> = [:]) -> [Element] {
     filter { $0.matches(kind, fields) }
   }
 
-  package func has(_ kind: String, _ fields: KeyValuePairs<String, String?> = [:]) -> Bool {
+  package func has(_ kind: EventKind, _ fields: KeyValuePairs<String, String?> = [:]) -> Bool {
     contains { $0.matches(kind, fields) }
   }
 }
@@ -38,9 +37,9 @@ extension EventRecord: ObservedEvent {
 
 /// A line of the log that ends in fields, with `kind` among them.
 package struct LoggedEvent: ObservedEvent, Sendable {
-  package let kind: String
+  package let kind: EventKind
   let line: Substring
-  private let fields: [String: String]
+  package let fields: [String: String]
 
   package subscript(field: String) -> String? { fields[field] }
 
@@ -49,7 +48,7 @@ package struct LoggedEvent: ObservedEvent, Sendable {
       // Nothing marks the end of the message, so the fields are the longest tail that parses.
       for word in line.split(separator: " ") {
         guard let fields = parse(line[word.startIndex...]) else { continue }
-        return fields["kind"].map { LoggedEvent(kind: $0, line: line, fields: fields) }
+        return fields["kind"].map { LoggedEvent(kind: EventKind(rawValue: $0), line: line, fields: fields) }
       }
       return nil
     }
@@ -63,8 +62,8 @@ package struct LoggedEvent: ObservedEvent, Sendable {
       let key: Substring = rest.prefix { $0 != "=" && $0 != " " }
       rest = rest[key.endIndex...]
       guard rest.popFirst() == "=" else { return nil }
-      var value: String = ""
-      var isQuoted: Bool = false
+      var value = ""
+      var isQuoted = false
       while let character = rest.popFirst(), isQuoted || character != " " {
         if character == "\"" {
           isQuoted.toggle()

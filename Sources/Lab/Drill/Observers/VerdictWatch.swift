@@ -29,7 +29,7 @@ package final class VerdictWatch: Sendable {
       try? client.follow(.events(since: nil, limit: ControlProtocol.maximumEventLimit, follow: true)) {
         (response) throws(ControlError) in
         let now = MonotonicClock.now
-        for record in try response.eventRecords() where record.kind == "probe" { note(record, at: now) }
+        for record in try response.eventRecords() { note(record, at: now) }
         return true
       }
     }
@@ -64,13 +64,8 @@ package final class VerdictWatch: Sendable {
   }
 
   private func note(_ record: EventRecord, at now: Instant) {
-    guard let probe = record.fields["probe"], let verdict = record.fields["verdict"] else { return }
-    let change = Change(
-      time: now,
-      probe: probe,
-      isPassing: verdict == "passing",
-      outcome: record.fields["outcome"] ?? ""
-    )
+    guard let probe = record.probe, let name = probe.name, let isPassing = probe.isPassing else { return }
+    let change = Change(time: now, probe: name, isPassing: isPassing, outcome: probe.outcome ?? "")
     changes.withLock { $0.append(change) }
   }
 }

@@ -94,7 +94,7 @@ final class UpgradeSteps {
         releases[master.number] = release
         cluster.expect("the new agent to know how the old one died") {
           let events = (try? release.agent.client(of: master).events()) ?? []
-          return events.contains { event in victims.contains { event.fields["pid"] == "\($0.pid)" } }
+          return events.contains { event in victims.contains { event.agentDeath?.pid == Int($0.pid) } }
         }
       }
     }

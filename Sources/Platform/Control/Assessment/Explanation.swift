@@ -36,13 +36,13 @@ extension StatusReport {
   /// The move to another node; nil if this node has not seen it.
   private func lastMove(of group: String, to master: String, _ history: [EventRecord]) -> String? {
     let tenures: [(node: String, since: Timestamp)] = history.filter(\.namesNewMaster).map {
-      ($0.fields["node"] ?? node, $0.time)
+      ($0.master?.node ?? node, $0.time)
     }
     guard let index = tenures.lastIndex(where: { $0.node != master }), index + 1 < tenures.count else { return nil }
     let former: String = tenures[index].node
-    let move: String = "\(group) moved from \(former) to \(master) \((time - tenures[index + 1].since).readable) ago"
-    let release: EventRecord? = history.last { $0.kind == "transition" && $0.fields["from"] == "master" }
-    guard former == node, let reason = release?.fields["reason"] else {
+    let move = "\(group) moved from \(former) to \(master) \((time - tenures[index + 1].since).readable) ago"
+    let release: EventRecord? = history.last { $0.transition?.from == .master }
+    guard former == node, let reason = release?.transition?.reason else {
       return "\(move); `baton why \(group)` on \(master) names the cause."
     }
     return "\(move): \(reason)."
@@ -63,6 +63,6 @@ extension WhyReport {
 extension EventRecord {
   /// Whether this node or another has become master. A `master` warning reports a rival or a vacancy instead.
   fileprivate var namesNewMaster: Bool {
-    kind == "transition" ? fields["to"] == "master" : kind == "master" && level == .info
+    transition?.to == .master || kind == .master && level == .info
   }
 }

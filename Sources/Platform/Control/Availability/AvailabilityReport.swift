@@ -55,7 +55,9 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
   @Nullable package var uncertain: [UncertainPeriod]? = []
 
   package init(_ availability: Availability, of group: GroupReport, from: Timestamp, until: Timestamp) {
-    (self.group, self.from, self.until) = (group.name, from, until)
+    self.group = group.name
+    self.from = from
+    self.until = until
     servedSeconds = availability.served.inSeconds
     unservedSeconds = availability.unserved.inSeconds
     unknownSeconds = availability.unknown.inSeconds
@@ -91,15 +93,15 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     guard let first = journals.first else { return [] }
     let aligned = [first] + journals.dropFirst().map { $0.aligned(to: first) }
     let histories = aligned.map { ServiceHistory.all(of: groups.map(\.name), in: $0) }
-    let noted = NotedOutages.all("outage", of: groups.map(\.name), in: aligned, until: until.instant)
-    let uncertain = NotedOutages.all("uncertain", of: groups.map(\.name), in: aligned, until: until.instant)
+    let noted = NotedOutages.all(.outage, of: groups.map(\.name), in: aligned, until: until.instant)
+    let uncertain = NotedOutages.all(.uncertain, of: groups.map(\.name), in: aligned, until: until.instant)
     let weighted: [[String: [Availability.Outage]]] = aligned.enumerated().map { index, records in
       // Another node's journal was exported some time ago.
       let end: Timestamp = index == 0 ? until : records.last?.time ?? until
       return WeightedFailures.all(of: groups, in: records, until: end.instant)
     }
     let returns: [String?: [EventRecord]] = Dictionary(
-      grouping: aligned.joined().filter { $0.kind == "ride-through" && $0.fields["phase"] == "returned" },
+      grouping: aligned.joined().filter { $0.rideThrough?.phase == .returned },
       by: \.group
     )
     let drills = DrillPeriods(aligned.joined())
@@ -139,7 +141,7 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
       // Both nodes note a return.
       if times.last.map({ record.time - $0 > Self.sameMoment }) ?? true { times.append(record.time) }
       // Only the successor knows when it took over; the old master's record leaves the last outage within the limit.
-      let took: Duration? = record.fields["tookMilliseconds"].flatMap { Int32($0) }.map { .milliseconds($0) }
+      let took = record.rideThrough?.took
       let earliest: Timestamp = record.time + (.zero - (took ?? limit) - Self.sameMoment)
       let isMoveBack = { (outage: Outage) -> Bool in
         outage.from - record.time < Self.sameMoment && record.time - outage.from < Self.sameMoment

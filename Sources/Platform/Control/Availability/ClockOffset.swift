@@ -7,24 +7,24 @@ import Base
 private struct Terms {
   struct Key: Hashable {
     let group: String
-    let term: String
+    let term: UInt64
   }
 
   /// When its own node became master, and when it saw another one do so.
   var own: [Key: Int64] = [:]
   var seen: [Key: Int64] = [:]
 
-  /// For so long after a node has begun to hear, what it sees may have been so for long.
+  /// A master that is seen this soon after first contact may have been elected long before.
   private static let news: Duration = .seconds(5)
 
   init(_ records: [EventRecord]) {
     var heardSince = Timestamp(milliseconds: 0)
     for record in records {
-      if record.kind == "start" || record.fields["became"] == "alive" { heardSince = record.time }
-      guard let group = record.group, let term = record.fields["term"] else { continue }
+      if record.kind == .start || record.peer?.became == .alive { heardSince = record.time }
+      guard let group = record.group, let term = record.transition?.term ?? record.master?.term else { continue }
       let key = Key(group: group, term: term)
-      if record.kind == "transition", record.fields["to"] == "master" { own[key] = record.time.milliseconds }
-      if record.kind == "master", record.level == .info, record.time - heardSince > Self.news {
+      if record.transition?.to == .master { own[key] = record.time.milliseconds }
+      if record.kind == .master, record.level == .info, record.time - heardSince > Self.news {
         seen[key] = record.time.milliseconds
       }
     }
@@ -34,7 +34,8 @@ private struct Terms {
 extension [EventRecord] {
   /// The records with the times that another journal's clock would have given them.
   package func aligned(to other: [EventRecord]) -> [EventRecord] {
-    let (here, there) = (Terms(self), Terms(other))
+    let here = Terms(self)
+    let there = Terms(other)
     let offsets =
       here.own.compactMap { key, time in there.seen[key].map { $0 - time } }
       + here.seen.compactMap { key, time in there.own[key].map { $0 - time } }

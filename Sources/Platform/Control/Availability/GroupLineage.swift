@@ -10,7 +10,7 @@ struct GroupLineage {
 
   /// - Parameter records: One node's records, oldest first.
   static func withPresentNames(_ records: [EventRecord]) -> [EventRecord] {
-    let firstExplicit: Int = records.firstIndex { $0.kind == "group" } ?? records.count
+    let firstExplicit: Int = records.firstIndex { $0.kind == .group } ?? records.count
     var lineage = GroupLineage()
     var translated: [EventRecord] = []
     for index in records.indices.reversed() {
@@ -38,11 +38,11 @@ struct GroupLineage {
   private mutating func take(_ record: EventRecord, isOld: Bool) {
     let named: [String] = record.namedGroups ?? []
     switch record.kind {
-    case "group": for group in named { introduce(group, from: record.fields["from"]) }
-    case "transition":
-      if record.fields["from"] == "init" { starting.formUnion(named) } else { starting.subtract(named) }
-    case "start": starting = []
-    case "configuration" where isOld: takeOldReload(record.fields["changes"] ?? "")
+    case .group: for group in named { introduce(group, from: record.groupChange?.formerName) }
+    case .transition:
+      if record.transition?.from == .initial { starting.formUnion(named) } else { starting.subtract(named) }
+    case .start: starting = []
+    case .configuration where isOld: takeOldReload(record.reload?.changes ?? [])
     default: break
     }
   }
@@ -53,12 +53,9 @@ struct GroupLineage {
   }
 
   /// Before 0.5.0, a rename was logged as an addition and a removal. But only a new group goes through its startup.
-  private mutating func takeOldReload(_ changes: String) {
-    func groups(_ prefix: String) -> [String] {
-      changes.split(separator: "; ").filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
-    }
-    let removed: [String] = groups("removed group ")
-    for group in groups("added group ") {
+  private mutating func takeOldReload(_ changes: [String]) {
+    let removed = OldJournal.removedGroups(in: changes)
+    for group in OldJournal.addedGroups(in: changes) {
       introduce(group, from: removed.count == 1 && !starting.contains(group) ? removed[0] : nil)
     }
   }

@@ -19,16 +19,16 @@ struct NotedOutages {
   static let jitter: Duration = .milliseconds(20)
 
   /// Takes a journal's next record that concerns the group, or the node.
-  mutating func take(_ record: EventRecord, kind: String) {
+  mutating func take(_ record: EventRecord, kind: EventKind) {
     guard record.kind == kind else { return interrupt(by: record) }
-    guard let id = record.fields["id"], let age = record.microseconds("ageMicroseconds") else { return }
-    let cause: OutageCause = record.cause(record.fields["cause"] ?? "")
+    guard let notice = record.outage, let id = notice.id, let age = notice.age else { return }
+    let cause = notice.cause
     let from: Instant = record.time.instant - age
-    guard let length = record.microseconds("lengthMicroseconds") else {
-      ongoing = (Outage(from: from, until: from, cause: cause), record.fields["node"] ?? "")
+    guard let length = notice.length else {
+      ongoing = (Outage(from: from, until: from, cause: cause), notice.node ?? "")
       return
     }
-    if let start = ongoing?.outage.from, ongoing?.master == record.fields["node"],
+    if let start = ongoing?.outage.from, ongoing?.master == notice.node,
       start < from + length + Self.tolerance
     {
       if from < start + Self.tolerance { ongoing = nil } else { finish(at: from + length) }
@@ -40,7 +40,7 @@ struct NotedOutages {
   /// All that was recorded, in any order.
   var periods: [Availability.Outage] { Array(measured.values) + unfinished }
 
-  /// Ends a journal, and with it what still goes on.
+  /// Ends the ongoing outage, if there is one.
   mutating func finish(at time: Instant) {
     guard var outage = ongoing?.outage else { return }
     outage.until = max(time, outage.from)
@@ -51,12 +51,12 @@ struct NotedOutages {
   /// From here on the journal knows by itself whether the group is served.
   private mutating func interrupt(by record: EventRecord) {
     guard let master = ongoing?.master else { return }
-    let isOfMaster: Bool = record.fields["node"] == master
     switch record.kind {
-    case "transition" where record.fields["to"] == "master" || record.fields["from"] == "master",
-      "master" where !isOfMaster, "peer" where isOfMaster && record.fields["became"] != "alive":
+    case .transition where record.transition?.involvesMaster == true,
+      .master where record.master?.node != master,
+      .peer where record.peer?.node == master && record.peer?.became != .alive:
       finish(at: record.time.instant)
-    case "start": finish(at: (record.fields["aliveUntil"].flatMap { Timestamp($0) } ?? record.time).instant)
+    case .start: finish(at: (record.start?.aliveUntil ?? record.time).instant)
     default: break
     }
   }
@@ -67,7 +67,7 @@ struct NotedOutages {
   func replacing(_ inferred: [Availability.Outage], until end: Instant) -> [Availability.Outage] {
     var noted: [Outage] = Self.union(Array(measured.values), jitter: Self.jitter)
     var others: [Outage] = []
-    var first: Int = 0
+    var first = 0
     for outage in Self.union(inferred + unfinished) {
       while first < noted.count, noted[first].until + Self.tolerance <= outage.from { first += 1 }
       let isLong: Bool = outage.until >= end || outage.length > Self.tolerance
@@ -110,8 +110,8 @@ struct NotedOutages {
     return union
   }
 
-  /// What some journals have on groups, by their names.
-  static func all(_ kind: String, of groups: [String], in journals: [[EventRecord]], until end: Instant) -> [String:
+  /// Collects the records of one kind from all journals, by group.
+  static func all(_ kind: EventKind, of groups: [String], in journals: [[EventRecord]], until end: Instant) -> [String:
     NotedOutages]
   {
     var all: [String: NotedOutages] = Dictionary(groups.map { ($0, NotedOutages()) }) { first, _ in first }

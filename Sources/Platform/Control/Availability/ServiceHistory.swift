@@ -18,7 +18,7 @@ package enum Sighting: Hashable, Sendable {
   /// This node had taken the group while it was cut off, and the named one has served all along.
   case cutOff(from: String)
   /// Another node answers for the group.
-  case held(by: String, term: String? = nil)
+  case held(by: String, term: UInt64? = nil)
   /// A host outside the cluster answers for some VIP of the group, which says little about the service.
   case heldByStranger(String)
   /// Another node has answered for an anycast group, whatever has just become of this or a third one.
@@ -58,13 +58,13 @@ package struct ServiceHistory: Sendable {
   /// When the agent began, as long as it has not found out how things stand.
   private var beganAt: Instant?
   /// The last other node that was seen to be master, and since when it has not been heard.
-  private var lastMaster: (node: String, term: String, lostAt: Instant?)?
+  private var lastMaster: (node: String, term: UInt64, lostAt: Instant?)?
   /// When the loss of a master was last noted, and since when that one had not been heard.
   private var lastLoss: (notedAt: Instant, since: Instant)?
   /// When the outage began that this node's takeover seemed to end.
   private var vacantSince: Instant?
   /// Whether that takeover is void, so that the release that follows is no outage.
-  private var wasCutOff: Bool = false
+  private var wasCutOff = false
 
   package init() {}
 
@@ -72,18 +72,21 @@ package struct ServiceHistory: Sendable {
   package mutating func take(_ sighting: Sighting, at time: Instant) {
     switch sighting {
     case .began:
-      (holder, beganAt) = (.unknown, time)
+      holder = .unknown
+      beganAt = time
     case .ended(let cause):
       if case .absent? = spans.last?.standing { return }
       set(.absent(cause), since: time)
-      (holder, beganAt) = (.unknown, nil)
+      holder = .unknown
+      beganAt = nil
     case .taken:
       // It had listened for a master, and there was none.
       settle(served: false)
       vacantSince = if case .unserved? = spans.last?.standing { spans.last?.since } else { nil }
       wasCutOff = false
       set(.served, since: time)
-      (holder, lastMaster) = (.here, nil)
+      holder = .here
+      lastMaster = nil
     case .cutOff(let node):
       if let start = vacantSince.take() { set(.served, since: start) }
       holder = .node(node)

@@ -6,7 +6,7 @@ import Base
 struct WeightedFailures {
   private let weighted: Set<String>
   private var failing: Set<String> = []
-  private var isMaster: Bool = false
+  private var isMaster = false
   private var open: Availability.Outage?
   private var periods: [Availability.Outage] = []
 
@@ -30,14 +30,14 @@ struct WeightedFailures {
   }
 
   private mutating func take(_ record: EventRecord) {
-    let time: Instant = (record.fields["aliveUntil"].flatMap { Timestamp($0) } ?? record.time).instant
+    let time: Instant = (record.start?.aliveUntil ?? record.time).instant
     switch record.kind {
-    case "transition": isMaster = record.fields["to"] == "master"
-    case "probe" where record.fields["of"] == nil && record.fields["by"] == nil:
-      guard let probe = record.fields["probe"], weighted.contains(probe) else { return }
-      if record.fields["verdict"] == "failing" { failing.insert(probe) }
-      if record.fields["verdict"] == "passing" { failing.remove(probe) }
-    case "start":
+    case .transition: isMaster = record.transition?.to == .master
+    case .probe:
+      guard let probe = record.probe, probe.isLocal, let name = probe.name, weighted.contains(name) else { return }
+      if probe.isPassing == false { failing.insert(name) }
+      if probe.isPassing == true { failing.remove(name) }
+    case .start:
       isMaster = false
       failing = []
     default: return

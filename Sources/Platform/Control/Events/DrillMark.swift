@@ -7,7 +7,10 @@ package struct DrillMark: Hashable, Sendable {
   /// The time after which the mark expires unless it is renewed.
   package let seconds: Int
 
-  package init(groups: [String], seconds: Int) { (self.groups, self.seconds) = (groups, seconds) }
+  package init(groups: [String], seconds: Int) {
+    self.groups = groups
+    self.seconds = seconds
+  }
 }
 
 /// The periods in which groups were drilled.
@@ -17,11 +20,11 @@ package struct DrillPeriods {
 
   /// - Parameter records: Of any nodes, by one clock, in any order.
   package init(_ records: some Sequence<EventRecord>) {
-    let marks: [EventRecord] = records.filter { $0.kind == "drill" }
+    let marks: [EventRecord] = records.filter { $0.kind == .drill }
     for mark in marks.sorted(by: { ($0.time, $0.sequence) < ($1.time, $1.sequence) }) {
-      if mark.fields["phase"] == "ended" {
+      if mark.drill?.hasEnded == true {
         for group in Array(periods.keys) { _ = moveEnd(of: group, to: mark.time, at: mark.time) }
-      } else if let seconds = mark.fields["forSeconds"].flatMap({ UInt32($0) }) {
+      } else if let seconds = mark.drill?.seconds {
         let end: Timestamp = mark.time + .seconds(seconds)
         for group in mark.groups ?? mark.group.map({ [$0] }) ?? [] {
           let isRenewal: Bool = moveEnd(of: group, to: end, at: mark.time)

@@ -1,11 +1,11 @@
 // Selects the events to show.
 
-/// What an event has to be like; whatever is nil admits all.
+/// Conditions on events. A nil condition admits every event.
 package struct EventFilter: Hashable, Sendable {
   /// The group that it concerns, alone or among others.
   package var group: String?
   /// The kinds that it may have; none for any.
-  package var kinds: Set<String>
+  package var kinds: Set<EventKind>
   /// A node that it names.
   package var node: String?
   /// When it happened at the earliest, and at the latest.
@@ -14,17 +14,19 @@ package struct EventFilter: Hashable, Sendable {
   /// A record before which it was noted. Only a search of the journal can tell that.
   package var before: EventPosition?
 
-  /// - Parameter kind: Its kind, or several with commas between them.
   package init(
     group: String? = nil,
-    kind: String? = nil,
+    kinds: Set<EventKind> = [],
     node: String? = nil,
     from: Timestamp? = nil,
     until: Timestamp? = nil,
     before: EventPosition? = nil
   ) {
-    kinds = Set((kind ?? "").split(separator: ",").map(String.init))
-    (self.group, self.node, self.from, self.until) = (group, node, from, until)
+    self.kinds = kinds
+    self.group = group
+    self.node = node
+    self.from = from
+    self.until = until
     self.before = before
   }
 

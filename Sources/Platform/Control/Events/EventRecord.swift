@@ -2,7 +2,7 @@
 // log, so that `baton events`, `baton why` and journalctl tell one story in one wording.
 
 /// One line of the journal.
-package struct EventRecord: Codable, Hashable, Sendable {
+package struct EventRecord: EventFacts, Codable, Hashable, Sendable {
   /// How much an event matters, in the words of syslog (RFC 5424, section 6.2.1).
   package enum Level: String, LenientWord, CaseIterable {
     case debug
@@ -22,11 +22,10 @@ package struct EventRecord: Codable, Hashable, Sendable {
   @Nullable package var group: String?
   /// The groups that it concerns, where they are many; nil for any other event.
   package var groups: [String]?
-  /// What sort of event it is, for scripts: `transition`, `peer`, `probe`, …
-  package var kind: String
+  package var kind: EventKind
   /// What happened, for people: one line, which names the group if it concerns one.
   package var message: String
-  /// The facts in it, for scripts.
+  /// The facts, for scripts. Baton reads them through the payloads of `EventFacts`.
   package var fields: [String: String]
 
   package init(
@@ -34,7 +33,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
     time: Timestamp,
     level: Level,
     group: String?,
-    kind: String,
+    kind: EventKind,
     message: String,
     fields: [String: String]
   ) {
@@ -50,6 +49,11 @@ package struct EventRecord: Codable, Hashable, Sendable {
 }
 
 extension EventRecord {
+  /// Whether the record shows that another node serves its anycast group.
+  package var isAnycast: Bool { fields["anycast"] == "true" }
+
+  package mutating func markAsAnycast() { fields["anycast"] = "true" }
+
   /// The record on one line, newline included, as it is kept on disk.
   package func encoded() throws(ProtocolError) -> [UInt8] { try JSONLine.encode(self) }
 

@@ -119,8 +119,11 @@ package struct ServerDrainRequest: Hashable, Sendable {
   package var seconds: Int?
 
   package init(service: String, group: String?, server: String, isOn: Bool, seconds: Int? = nil) {
-    (self.service, self.group, self.server) = (service, group, server)
-    (self.isOn, self.seconds) = (isOn, seconds)
+    self.service = service
+    self.group = group
+    self.server = server
+    self.isOn = isOn
+    self.seconds = seconds
   }
 }
 
@@ -153,9 +156,12 @@ package struct Request: Hashable, Sendable {
       body.on = on
       body.forSeconds = seconds
     case .events(let since, let limit, let follow, let filter):
-      (body.group, body.node) = (filter.group, filter.node)
-      body.kind = filter.kinds.isEmpty ? nil : filter.kinds.sorted().joined(separator: ",")
-      (body.from, body.until, body.before) = (filter.from, filter.until, filter.before)
+      body.group = filter.group
+      body.node = filter.node
+      body.kind = filter.kinds.isEmpty ? nil : filter.kinds.map(\.rawValue).sorted().joined(separator: ",")
+      body.from = filter.from
+      body.until = filter.until
+      body.before = filter.before
       body.since = since
       body.limit = limit
       body.follow = follow ? true : nil
@@ -170,12 +176,18 @@ package struct Request: Hashable, Sendable {
     case .services(let group):
       body.group = group
     case .drain(let drain):
-      (body.group, body.service, body.server) = (drain.group, drain.service, drain.server)
-      (body.on, body.forSeconds) = (drain.isOn, drain.seconds)
+      body.group = drain.group
+      body.service = drain.service
+      body.server = drain.server
+      body.on = drain.isOn
+      body.forSeconds = drain.seconds
     case .reload(let check, let all):
-      (body.check, body.all) = (check ? true : nil, all ? true : nil)
+      body.check = check ? true : nil
+      body.all = all ? true : nil
     case .drillMark(let mark):
-      (body.on, body.groups, body.forSeconds) = (mark != nil, mark?.groups, mark?.seconds)
+      body.on = mark != nil
+      body.groups = mark?.groups
+      body.forSeconds = mark?.seconds
     }
     return try JSONLine.encode(body)
   }
@@ -199,7 +211,7 @@ package struct Request: Hashable, Sendable {
           follow: body.follow ?? false,
           matching: EventFilter(
             group: body.group,
-            kind: body.kind,
+            kinds: EventKind.all(in: body.kind),
             node: body.node,
             from: body.from,
             until: body.until,

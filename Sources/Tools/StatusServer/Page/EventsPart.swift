@@ -5,7 +5,7 @@ import Control
 
 struct EventsPart {
   /// How many events are shown at first sight; the others are folded.
-  private static let unfolded: Int = 12
+  private static let unfolded = 12
 
   private var events: [(last: EventRecord, count: Int)] = []
 
@@ -15,12 +15,12 @@ struct EventsPart {
     var places: [String: Int] = [:]
     var outageStarts: [String: Timestamp] = [:]
     for event in events.reversed() where event.level != .debug {
-      if event.kind == "outage", event.fields["lengthMicroseconds"] != nil, let group = event.group,
-        let age = event.fields["ageMicroseconds"].flatMap({ Int64($0) }), (0..<1 << 50).contains(age)
+      if event.kind == .outage, let outage = event.outage, outage.length != nil, let age = outage.age,
+        let group = event.group
       {
         // A restarted master knows only the end of an outage, and a later event has all of it.
-        let start: Timestamp = event.time + .microseconds(-age)
-        if let whole = outageStarts[group], whole < start, event.fields["origin"] == "unknown" { continue }
+        let start: Timestamp = event.time + (.zero - age)
+        if let whole = outageStarts[group], whole < start, outage.origin == .unknown { continue }
         outageStarts[group] = start
       }
       if let place = places[event.message] {
@@ -51,7 +51,7 @@ struct EventsPart {
 
   private func item(_ event: EventRecord, count: Int) -> HTML {
     """
-    <li class="\(event.level.rawValue)\(event.kind == "start" ? " start" : "")">\(timeElement(event.time)) \
+    <li class="\(event.level.rawValue)\(event.kind == .start ? " start" : "")">\(timeElement(event.time)) \
     <span>\(event.message)\(count > 1 ? " (\(count) times)" : "")</span></li>
     """
   }

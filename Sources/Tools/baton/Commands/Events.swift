@@ -56,12 +56,15 @@ struct Events: ParsableCommand {
   }
 
   func run() throws {
-    var filter = EventFilter(group: group, kind: kind, node: node)
-    var (sequence, most) = (UInt64?.none, ControlProtocol.defaultEventLimit)
+    var filter = EventFilter(group: group, kinds: EventKind.all(in: kind), node: node)
+    var sequence: UInt64?
+    var most = ControlProtocol.defaultEventLimit
     switch since {
     case nil: break
     case .after(let number): sequence = number
-    case .at(let time): (filter.from, most) = (time, ControlProtocol.maximumEventLimit)
+    case .at(let time):
+      filter.from = time
+      most = ControlProtocol.maximumEventLimit
     }
     let command = Command.events(since: sequence, limit: limit ?? most, follow: follow, matching: filter)
     if follow {

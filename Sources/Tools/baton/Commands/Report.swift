@@ -43,7 +43,7 @@ struct Report: ParsableCommand {
       let from: Timestamp = since?.time ?? status.time + .seconds(-30 * 86_400)
       // After a start the journal tells anew how each group stands.
       let own: [EventRecord] = try client.journal(matching: .ofService) { page in
-        page.contains { $0.kind == "start" && $0.time < from }
+        page.contains { $0.kind == .start && $0.time < from }
       }
       return AvailabilityReport.all(status.groups, [own] + others, from: from, until: status.time)
     }

@@ -29,15 +29,15 @@ struct SignalledReload {
     }
     if check, fingerprint == status.configuration { return report }
     if status.isOfWitness {
-      let reason: String = "a witness of version \(status.version) cannot reload; run `systemctl restart baton-witness`"
+      let reason = "a witness of version \(status.version) cannot reload; run `systemctl restart baton-witness`"
       report.refusals = [UnappliedFile(path: path, cause: .needsRestart, reason: reason)]
     } else if check {
-      let reason: String = "it differs from what batond \(status.version) runs; try `baton reload`"
+      let reason = "it differs from what batond \(status.version) runs; try `baton reload`"
       report.refusals = [UnappliedFile(path: path, cause: .unknown, reason: reason)]
     } else if try reloads(status) {
       report.configuration = try client.status().configuration
     } else {
-      let reason: String = "batond \(status.version) has not loaded it; `journalctl -u batond` says why"
+      let reason = "batond \(status.version) has not loaded it; `journalctl -u batond` says why"
       report.refusals = [UnappliedFile(path: path, cause: .unknown, reason: reason)]
     }
     return report
@@ -59,7 +59,7 @@ struct SignalledReload {
     }
     return wait {
       let events: [EventRecord] = (try? client.events(since: last, limit: ControlProtocol.maximumEventLimit)) ?? []
-      return events.contains { $0.kind == "configuration" && $0.level == .info }
+      return events.contains { $0.kind == .configuration && $0.level == .info }
     }
   }
 

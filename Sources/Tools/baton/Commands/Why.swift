@@ -48,7 +48,7 @@ struct Why: ParsableCommand {
       for event in events { try printJSON(event, pretty: false) }
       return
     }
-    let starts = EventFilter(kind: "start", from: time)
+    let starts = EventFilter(kinds: [.start], from: time)
     let next = try client.journal(matching: starts).first
     Terminal.write(pastText(PastStanding(of: group, at: time, events, next: next), on: Terminal.canvas))
   }

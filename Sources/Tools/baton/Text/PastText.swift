@@ -14,8 +14,10 @@ struct PastStanding: Equatable {
 
   /// - Parameter next: The first start of an agent after that moment; nil when there was none.
   init(of group: String, at time: Timestamp, _ events: [EventRecord], next: EventRecord?) {
-    (self.group, self.time, self.events) = (group, time, events)
-    let alive = next?.fields["aliveUntil"].flatMap { Timestamp($0) }
+    self.group = group
+    self.time = time
+    self.events = events
+    let alive = next?.start?.aliveUntil
     aliveUntil = alive.flatMap { $0 < time ? $0 : nil }
   }
 
@@ -24,12 +26,12 @@ struct PastStanding: Equatable {
     if let aliveUntil {
       return "No data for \(group) at \(time): the agent was last known to be running at \(aliveUntil)."
     }
-    guard let last = events.last(where: { $0.kind == "transition" }), let state = last.fields["to"] else {
+    guard let last = events.last(where: { $0.kind == .transition }), let state = last.transition?.to else {
       return "No data for \(group) at \(time): the journal does not reach back that far."
     }
-    let reason = last.fields["reason"].map { ": \($0)" } ?? ""
-    return
-      "At \(time), this node had been \(state == "master" || state == "backup" ? "\(state) of" : "in \(state) state in") \(group) for \((time - last.time).readable)\(reason)."
+    let reason = (last.transition?.reason).map { ": \($0)" } ?? ""
+    let role = state == .master || state == .backup ? "\(state) of" : "in \(state) state in"
+    return "At \(time), this node had been \(role) \(group) for \((time - last.time).readable)\(reason)."
   }
 }
 

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Last served")
 struct LastServedTests {
-  private typealias Step = (second: Int64, kind: String, fields: [String: String])
+  private typealias Step = (second: Int64, kind: EventKind, fields: [String: String])
 
   /// One run of alpha's agent.
   private func run(after former: LastServed = LastServed(), nodes: Set<String> = ["alpha", "beta"], _ steps: [Step])
