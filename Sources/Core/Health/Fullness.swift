@@ -91,10 +91,6 @@ package struct Fullness: Sendable {
 extension ProbeSpecification.Kind {
   /// The local TCP endpoint at which the probe can find its service full, or nil if it cannot.
   package var fullnessEndpoint: Endpoint? {
-    switch self {
-    case .udp, .dns, .exec, .watch: nil
-    case .tcp, .http, .grpc, .redis, .postgres, .mysql:
-      !asksRole && endpoint?.address.isLoopback == true ? endpoint : nil
-    }
+    endpoint?.address.isLoopback == true && !traits.usesUDP && !asksRole ? endpoint : nil
   }
 }

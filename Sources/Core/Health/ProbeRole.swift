@@ -1,24 +1,6 @@
 // Probes that query a database's role. The role is decided by the database or its cluster manager, so a clear answer
 // needs no second attempt to confirm it. Docs/Design/Primaries.md has the rules.
 
-extension ProbeSpecification.Kind {
-  /// The role that the server must have; nil when any will do.
-  package var role: DatabaseRole? {
-    switch self {
-    case .postgres(let probe): probe.role
-    case .mysql(let probe): probe.role
-    case .http(let probe): probe.role
-    case .redis(let probe): probe.role.map { $0 == .master ? .primary : .replica }
-    case .tcp, .udp, .dns, .grpc, .exec, .watch: nil
-    }
-  }
-
-  /// Whether the probe requires a database role or a Galera state.
-  package var asksRole: Bool {
-    if case .mysql(let probe) = self, probe.galera != nil { true } else { role != nil }
-  }
-}
-
 extension ProbeOutcome {
   /// Whether the outcome proves that the server lacks the required role. Patroni says so with status 503, and a server
   /// that is down has no role. A timeout proves nothing, because a busy primary can be slow.

@@ -24,75 +24,18 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
     /// The probe watches something on the host, such as a process or a file, instead of contacting a service.
     case watch(Watch)
 
-    /// The configuration key of this kind of probe, which the status also shows.
-    package var word: String {
+    package var settings: any Probing {
       switch self {
-      case .tcp: "tcp"
-      case .udp: "udp"
-      case .dns: "dns"
-      case .redis: "redis"
-      case .postgres: "postgres"
-      case .mysql: "mysql"
-      case .http: "http"
-      case .exec: "exec"
-      case .grpc: "grpc"
-      case .watch(let watch): watch.word
-      }
-    }
-
-    /// A description of the probe's target, for display.
-    package var target: String {
-      switch self {
-      case .tcp(let probe): "\(probe.target)"
-      case .udp(let probe): "\(probe.endpoint)"
-      case .dns(let probe): "\(probe.name) \(probe.type) at \(probe.endpoint)"
-      case .redis(let probe): "\(probe.target)\(probe.role.map { " as \($0.rawValue)" } ?? "")"
-      case .postgres(let probe): "\(probe.target)\(probe.role.map { " as \($0.rawValue)" } ?? "")"
-      case .mysql(let probe):
-        "\(probe.target)\(probe.role.map { " as \($0.rawValue)" } ?? "")"
-          + (probe.galera.map { ", Galera \($0.rawValue)" } ?? "")
-      case .exec(let probe): probe.arguments.joined(separator: " ")
-      case .http(let probe): probe.target
-      case .grpc(let probe): probe.question
-      case .watch(let watch): watch.target
-      }
-    }
-
-    /// How long a fault must last before an attempt reports it.
-    package var debounce: Duration {
-      switch self {
-      case .watch(.interface(let watch)): watch.debounce
-      case .watch(.process(let watch)): watch.debounce
-      case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .exec, .grpc, .watch: .zero
-      }
-    }
-
-    /// Whether some of its failures count without waiting for `fall`.
-    package var canBypassFall: Bool {
-      if case .watch(.file(let watch)) = self { watch.rule != .weight } else { noticesEnd || asksRole }
-    }
-
-    /// Whether the probe tests a service that a hook may restart. Probes of a database's role are excluded.
-    package var testsService: Bool {
-      switch self {
-      case .watch(.process), .watch(.listener): true
-      case .watch: false
-      case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .exec, .grpc: !asksRole
-      }
-    }
-
-    /// Whether a failure between attempts is noticed at once, through a closed persistent connection or a kernel event.
-    package var noticesEnd: Bool {
-      switch self {
-      case .tcp(let probe): probe.isHeld
-      case .redis: true
-      case .postgres(let probe): probe.logsIn && probe.isHeld
-      case .mysql(let probe): probe.isHeld
-      case .udp, .dns: false
-      case .http: true
-      case .exec: false
-      case .grpc: true
-      case .watch(let watch): watch.noticesEnd
+      case .tcp(let probe): return probe
+      case .udp(let probe): return probe
+      case .dns(let probe): return probe
+      case .redis(let probe): return probe
+      case .postgres(let probe): return probe
+      case .mysql(let probe): return probe
+      case .http(let probe): return probe
+      case .exec(let probe): return probe
+      case .grpc(let probe): return probe
+      case .watch(let watch): return watch.settings
       }
     }
   }
@@ -162,4 +105,12 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
     self.fall = fall
     self.consequence = consequence
   }
+}
+
+extension ProbeTraits {
+  package static let all: [ProbeTraits] =
+    [
+      TCPProbe.traits, UDPProbe.traits, DNSProbe.traits, RedisProbe.traits, PostgresProbe.traits, MySQLProbe.traits,
+      HTTPProbe.traits, ExecProbe.traits, GRPCProbe.traits,
+    ] + Watch.kinds
 }

@@ -1,10 +1,11 @@
-// The service settings that must match on all nodes: a client whose director changes is to find the same servers.
+// The service settings that must match on all nodes, so that clients find the same servers after a failover.
 
 import Balancing
 import Base
+import Health
 
 extension ServiceSpecification: Canonical {
-  func write(to bytes: inout CanonicalBytes) {
+  package func write(to bytes: inout CanonicalBytes) {
     bytes.write(
       name,
       Unordered(traffic.map(\.description)),
@@ -22,11 +23,11 @@ extension ServiceSpecification: Canonical {
 }
 
 extension ServerSpecification: Canonical {
-  func write(to bytes: inout CanonicalBytes) { bytes.write(server, probe) }
+  package func write(to bytes: inout CanonicalBytes) { bytes.write(server, probe) }
 }
 
 extension RealServer: Canonical {
-  func write(to bytes: inout CanonicalBytes) {
+  package func write(to bytes: inout CanonicalBytes) {
     bytes.write(
       endpoint,
       forwarding.rawValue,

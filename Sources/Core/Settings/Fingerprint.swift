@@ -3,6 +3,7 @@
 
 import BGP
 import Base
+import Health
 import VRRP
 
 extension ClusterSettings {
@@ -93,13 +94,13 @@ extension RouterSettings {
 }
 
 extension NodeSettings: Canonical {
-  func write(to bytes: inout CanonicalBytes) { bytes.write(name, addresses) }
+  package func write(to bytes: inout CanonicalBytes) { bytes.write(name, addresses) }
 }
 
 extension AnnouncementSettings: Canonical {
-  func write(to bytes: inout CanonicalBytes) { bytes.write(count, interval, refresh, interfaces) }
+  package func write(to bytes: inout CanonicalBytes) { bytes.write(count, interval, refresh, interfaces) }
 }
 
 extension HookCommand: Canonical {
-  func write(to bytes: inout CanonicalBytes) { bytes.write(arguments, user, timeout) }
+  package func write(to bytes: inout CanonicalBytes) { bytes.write(arguments, user, timeout) }
 }

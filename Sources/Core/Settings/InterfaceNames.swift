@@ -57,7 +57,7 @@ extension Watch {
     case .gateway(var watch):
       watch.interface = watch.interface.map(name)
       return .gateway(watch)
-    default: return self
+    case .process, .file, .disk, .listener: return self
     }
   }
 }

@@ -1,6 +1,7 @@
 // `provider:`, the program that moves a group's addresses in a cloud. Docs/Reference/Providers.md has its contract.
 
 import Base
+import Health
 
 /// What a provider is asked; the word is its last argument.
 package enum ProviderAction: String, Hashable, Sendable, CaseIterable {
@@ -40,7 +41,7 @@ package struct ProviderSettings: Hashable, Codable, Sendable {
 }
 
 extension ProviderSettings: Canonical {
-  func write(to bytes: inout CanonicalBytes) {
+  package func write(to bytes: inout CanonicalBytes) {
     bytes.write(arguments, user, addresses, timeout, interval, checkInterval)
   }
 }

@@ -342,32 +342,15 @@ extension ConfigurationReport.Effect {
 }
 
 extension ProbeSpecification.Kind {
-  /// `GET http://127.0.0.1:80/health`, `TCP 127.0.0.1:5432`
-  var readable: String {
-    switch self {
-    case .tcp: "TCP \(target)"
-    case .udp: "UDP \(target)"
-    case .dns: "DNS \(target)"
-    case .redis: "Redis \(target)"
-    case .postgres: "PostgreSQL \(target)"
-    case .mysql: "MySQL \(target)"
-    case .http(let probe): probe.target
-    case .grpc: "gRPC \(target)"
-    case .exec(let probe): "\(probe.arguments.joined(separator: " ")) as \(probe.user)"
-    case .watch(let watch): "\(watch.word) \(watch.target)"
-    }
-  }
-
-  /// When the end of what is held or watched counts without another attempt.
+  /// Says when a failure counts without another attempt, or returns nil if it never does.
   fileprivate func suddenEnd(after debounce: Duration) -> String? {
     let when: String = debounce == .zero ? "at once when" : "\(debounce.readable) after"
-    return switch self {
-    case .watch(.process): "\(when) the process ends"
-    case .watch(.interface): (debounce == .zero ? "at once" : debounce.readable) + " after the carrier is lost"
-    case .watch(.file(let watch)): watch.rule == .weight ? nil : "\(when) the file appears or disappears"
-    case .watch(.gateway), .watch(.disk), .watch(.listener), .exec: nil
-    case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .grpc:
-      noticesEnd ? "\(when) its persistent connection breaks" : nil
+    guard case .watch(let watch) = self else { return noticesEnd ? "\(when) its persistent connection breaks" : nil }
+    return switch watch {
+    case .process: "\(when) the process ends"
+    case .interface: (debounce == .zero ? "at once" : debounce.readable) + " after the carrier is lost"
+    case .file(let file): file.rule == .weight ? nil : "\(when) the file appears or disappears"
+    case .gateway, .disk, .listener: nil
     }
   }
 }

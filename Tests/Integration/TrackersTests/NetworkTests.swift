@@ -119,7 +119,7 @@ extension TrackerTests {
     private func expectReach(_ watch: Watch, _ isReached: Bool = true) throws {
       let sightings = try host.watch(watch, timeout: isReached ? .seconds(3) : .milliseconds(150))
       let result = try sightings.next()
-      #expect(result.outcome.isSuccess == isReached, "\(watch.target): \(result)")
+      #expect(result.outcome.isSuccess == isReached, "\(watch.settings.summary): \(result)")
       try sightings.stop()
     }
 

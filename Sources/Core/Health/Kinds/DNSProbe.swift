@@ -41,3 +41,30 @@ package struct DNSProbe: Codable, Hashable, Sendable {
     return .unexpected(response.addresses.prefix(3).map(\.description).joined(separator: ", "))
   }
 }
+
+extension DNSProbe: Probing {
+  package static let traits = ProbeTraits(
+    name: "dns",
+    release: Version(0, 1, 0),
+    tag: [3],
+    subject: .udpService,
+    hasPublicArguments: true
+  )
+
+  package var summary: String { "\(name) \(type) at \(endpoint)" }
+  package var readable: String { "DNS \(summary)" }
+  package var noticesEnd: Bool { false }
+
+  package var contact: ProbeContact? {
+    ProbeContact(target: .endpoint(endpoint), tls: nil, passwordFile: nil, role: nil)
+  }
+
+  package var fingerprint: Fields {
+    Fields(endpoint, "\(name)", type.rawValue, expectedCode.rawValue, expectedAddresses)
+  }
+
+  package mutating func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? {
+    self.endpoint = endpoint
+    return .dns(self)
+  }
+}

@@ -1,6 +1,7 @@
 // The settings of a gRPC probe, which calls the standard method grpc.health.v1.Health/Check
 // (github.com/grpc/grpc/blob/master/doc/health-checking.md).
 
+import Base
 import Protocols
 
 package struct GRPCProbe: Codable, Hashable, Sendable {
@@ -18,9 +19,25 @@ package struct GRPCProbe: Codable, Hashable, Sendable {
     self.authority = authority
     self.service = service
   }
+}
 
-  /// A description for display, such as `shop.Orders at 192.0.2.1:50051 with TLS`.
-  package var question: String {
-    "\(service.isEmpty ? "" : service + " at ")\(target)\(tls == nil ? "" : " with TLS")"
+extension GRPCProbe: Probing {
+  package static let traits = ProbeTraits(
+    name: "grpc",
+    release: Version(0, 1, 0),
+    tag: [8],
+    subject: .tcpService(allowsBareConnections: true),
+    hasPublicArguments: true
+  )
+
+  package var summary: String { "\(service.isEmpty ? "" : service + " at ")\(target)\(tls == nil ? "" : " with TLS")" }
+  package var readable: String { "gRPC \(summary)" }
+  package var noticesEnd: Bool { true }
+  package var contact: ProbeContact? { ProbeContact(target: target, tls: tls, passwordFile: nil, role: nil) }
+  package var fingerprint: Fields { Fields(target, tls, authority, service) }
+
+  package mutating func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? {
+    target = .endpoint(endpoint)
+    return .grpc(self)
   }
 }

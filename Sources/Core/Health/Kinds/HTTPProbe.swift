@@ -61,6 +61,32 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
   }
 }
 
+extension HTTPProbe: Probing {
+  package static let traits = ProbeTraits(
+    name: "http",
+    release: Version(0, 1, 0),
+    tag: [6],
+    subject: .tcpService(allowsBareConnections: true),
+    hasPublicArguments: false
+  )
+
+  package var summary: String { target }
+  package var readable: String { summary }
+  package var noticesEnd: Bool { true }
+  package var contact: ProbeContact? { ProbeContact(target: listener, tls: tls, passwordFile: nil, role: role) }
+
+  package var fingerprint: Fields {
+    let request = Fields(endpoint, socket, tls, method, path, host)
+    let response = Fields(expectedStatus, expectedHeaders, expectedBody, maximumBody)
+    return Fields(request, response, OptionalField("role", role?.rawValue ?? "", isUsed: role != nil))
+  }
+
+  package mutating func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? {
+    self.endpoint = endpoint
+    return .http(self)
+  }
+}
+
 package enum TextRule: Codable, Hashable, Sendable {
   case contains(String)
   case lacks(String)

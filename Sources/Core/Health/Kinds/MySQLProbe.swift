@@ -1,6 +1,7 @@
 // The settings of a MySQL or MariaDB probe. It always logs in, because the server counts an aborted handshake against
 // the client's host.
 
+import Base
 import Protocols
 
 /// The login to a MySQL or MariaDB server, and the role and Galera state that the server must have.
@@ -43,5 +44,30 @@ package struct MySQLProbe: Codable, Hashable, Sendable {
     self.role = role
     self.galera = galera
     self.isHeld = isHeld
+  }
+}
+
+extension MySQLProbe: Probing {
+  package static let traits = ProbeTraits(
+    name: "mysql",
+    release: Version(0, 2, 0),
+    tag: [10],
+    subject: .database(programs: ["mysqld", "mariadbd"], allowsBareConnections: false),
+    hasPublicArguments: true
+  )
+
+  package var summary: String {
+    "\(target)\(role.map { " as \($0.rawValue)" } ?? "")" + (galera.map { ", Galera \($0.rawValue)" } ?? "")
+  }
+
+  package var readable: String { "MySQL \(summary)" }
+  package var noticesEnd: Bool { isHeld }
+  package var asksRole: Bool { role != nil || galera != nil }
+  package var contact: ProbeContact? { ProbeContact(target: target, tls: tls, passwordFile: passwordFile, role: role) }
+  package var fingerprint: Fields { Fields(target, user, passwordFile, tls, role?.rawValue, galera?.rawValue, isHeld) }
+
+  package mutating func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? {
+    target = .endpoint(endpoint)
+    return .mysql(self)
   }
 }

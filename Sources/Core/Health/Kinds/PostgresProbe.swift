@@ -2,6 +2,7 @@
 // checks whether it accepts connections at all. Its role, and whether a connection slot is free for the user, show only
 // after a login (PostgresSession). The SQLSTATE codes are in the appendix "PostgreSQL Error Codes" of its manual.
 
+import Base
 import Protocols
 
 /// The settings of a PostgreSQL probe.
@@ -42,6 +43,31 @@ package struct PostgresProbe: Codable, Hashable, Sendable {
 
   var startup: [UInt8] {
     PostgresRequest.startup([("user", user), ("database", database ?? user), ("application_name", "baton")])
+  }
+}
+
+extension PostgresProbe: Probing {
+  package static let traits = ProbeTraits(
+    name: "postgres",
+    release: Version(0, 1, 0),
+    tag: [5],
+    subject: .database(programs: ["postgres", "postmaster", "pgbouncer"], allowsBareConnections: true),
+    hasPublicArguments: true
+  )
+
+  package var summary: String { "\(target)\(role.map { " as \($0.rawValue)" } ?? "")" }
+  package var readable: String { "PostgreSQL \(summary)" }
+  package var noticesEnd: Bool { logsIn && isHeld }
+  package var contact: ProbeContact? { ProbeContact(target: target, tls: tls, passwordFile: passwordFile, role: role) }
+
+  package var fingerprint: Fields {
+    let login = Fields(passwordFile, tls, role?.rawValue, isHeld)
+    return Fields(target, user, database, OptionalField("login", login, isUsed: logsIn || tls != nil || !isHeld))
+  }
+
+  package mutating func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? {
+    target = .endpoint(endpoint)
+    return .postgres(self)
   }
 }
 

@@ -4,6 +4,7 @@
 // Only the reply types of these commands are parsed: single lines and bulk strings
 // (https://redis.io/docs/latest/develop/reference/protocol-spec/).
 
+import Base
 import Protocols
 
 package struct RedisProbe: Codable, Hashable, Sendable {
@@ -35,6 +36,38 @@ package struct RedisProbe: Codable, Hashable, Sendable {
     self.user = user
     self.passwordFile = passwordFile
     self.role = role
+  }
+}
+
+extension RedisProbe: Probing {
+  package static let traits = ProbeTraits(
+    name: "redis",
+    release: Version(0, 1, 0),
+    tag: [4],
+    subject: .database(programs: ["redis-server", "valkey-server"], allowsBareConnections: true),
+    hasPublicArguments: true
+  )
+
+  package var summary: String { "\(target)\(role.map { " as \($0.rawValue)" } ?? "")" }
+  package var readable: String { "Redis \(summary)" }
+  package var noticesEnd: Bool { true }
+
+  package var contact: ProbeContact? {
+    ProbeContact(
+      target: target,
+      tls: tls,
+      passwordFile: passwordFile,
+      role: role.map { $0 == .master ? .primary : .replica }
+    )
+  }
+
+  package var fingerprint: Fields {
+    Fields(target, user, passwordFile, role?.rawValue, OptionalField("tls", tls, isUsed: tls != nil))
+  }
+
+  package mutating func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? {
+    target = .endpoint(endpoint)
+    return .redis(self)
   }
 }
 

@@ -1,5 +1,6 @@
 // The TCP probe connects, and optionally sends text and checks the reply.
 
+import Base
 import Protocols
 
 /// The settings of a TCP probe.
@@ -14,6 +15,27 @@ package struct TCPProbe: Codable, Hashable, Sendable {
     self.target = target
     self.exchange = exchange
     self.isHeld = isHeld
+  }
+}
+
+extension TCPProbe: Probing {
+  package static let traits = ProbeTraits(
+    name: "tcp",
+    release: Version(0, 1, 0),
+    tag: [1],
+    subject: .tcpService(allowsBareConnections: true),
+    hasPublicArguments: true
+  )
+
+  package var summary: String { "\(target)" }
+  package var readable: String { "TCP \(summary)" }
+  package var noticesEnd: Bool { isHeld }
+  package var contact: ProbeContact? { ProbeContact(target: target, tls: nil, passwordFile: nil, role: nil) }
+  package var fingerprint: Fields { Fields(target, exchange, isHeld) }
+
+  package mutating func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? {
+    target = .endpoint(endpoint)
+    return .tcp(self)
   }
 }
 

@@ -13,3 +13,28 @@ package struct UDPProbe: Codable, Hashable, Sendable {
     self.exchange = exchange
   }
 }
+
+extension UDPProbe: Probing {
+  package static let traits = ProbeTraits(
+    name: "udp",
+    release: Version(0, 1, 0),
+    tag: [2],
+    subject: .udpService,
+    hasPublicArguments: true
+  )
+
+  package var summary: String { "\(endpoint)" }
+  package var readable: String { "UDP \(summary)" }
+  package var noticesEnd: Bool { false }
+
+  package var contact: ProbeContact? {
+    ProbeContact(target: .endpoint(endpoint), tls: nil, passwordFile: nil, role: nil)
+  }
+
+  package var fingerprint: Fields { Fields(endpoint, exchange) }
+
+  package mutating func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? {
+    self.endpoint = endpoint
+    return .udp(self)
+  }
+}

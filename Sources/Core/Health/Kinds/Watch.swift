@@ -16,35 +16,19 @@ package enum Watch: Codable, Hashable, Sendable {
   case disk(DiskWatch)
   case listener(ListenerWatch)
 
-  /// The configuration key of this kind of probe.
-  package var word: String {
-    switch self {
-    case .process: "process"
-    case .interface: "interface"
-    case .gateway: "gateway"
-    case .file: "file"
-    case .disk: "disk"
-    case .listener: "listener"
-    }
-  }
+  static let kinds: [ProbeTraits] = [
+    ProcessWatch.traits, InterfaceWatch.traits, GatewayWatch.traits, FileWatch.traits, DiskWatch.traits,
+    ListenerWatch.traits,
+  ]
 
-  /// A description of the watched object, for display.
-  package var target: String {
+  package var settings: any Watching {
     switch self {
-    case .process(let watch): watch.description
-    case .interface(let watch): watch.name
-    case .gateway(let watch): watch.description
-    case .file(let watch): watch.description
-    case .disk(let watch): watch.description
-    case .listener(let watch): watch.description
-    }
-  }
-
-  /// Whether the kernel reports a failure at once, so that it is noticed before the next attempt.
-  package var noticesEnd: Bool {
-    switch self {
-    case .process, .interface, .file: true
-    case .gateway, .disk, .listener: false
+    case .process(let watch): return watch
+    case .interface(let watch): return watch
+    case .gateway(let watch): return watch
+    case .file(let watch): return watch
+    case .disk(let watch): return watch
+    case .listener(let watch): return watch
     }
   }
 }
@@ -80,6 +64,27 @@ package struct ProcessWatch: Codable, Hashable, Sendable, CustomStringConvertibl
   }
 }
 
+extension ProcessWatch: Watching {
+  package static let traits = ProbeTraits(
+    name: "process",
+    release: Version(0, 1, 0),
+    tag: [9, 1],
+    subject: .serviceIndirectly,
+    hasPublicArguments: true
+  )
+
+  package var summary: String { description }
+  package var noticesEnd: Bool { true }
+  package var fingerprint: Fields { Fields(source, debounce) }
+
+  package var needs: WatchNeeds {
+    switch source {
+    case .pidFile(let path, _): WatchNeeds(descriptors: 4, paths: [path], readsContent: true)
+    case .name(_, let minimum): WatchNeeds(descriptors: minimum + 3, readsContent: true)
+    }
+  }
+}
+
 /// An interface that must have a carrier.
 package struct InterfaceWatch: Codable, Hashable, Sendable {
   package var name: String
@@ -90,6 +95,21 @@ package struct InterfaceWatch: Codable, Hashable, Sendable {
     self.name = name
     self.debounce = debounce
   }
+}
+
+extension InterfaceWatch: Watching {
+  package static let traits = ProbeTraits(
+    name: "interface",
+    release: Version(0, 1, 0),
+    tag: [9, 2],
+    subject: .host,
+    hasPublicArguments: true
+  )
+
+  package var summary: String { name }
+  package var noticesEnd: Bool { true }
+  package var fingerprint: Fields { Fields(name, debounce) }
+  package var needs: WatchNeeds { WatchNeeds(descriptors: 2, interface: name) }
 }
 
 /// Neighbours or routers of which a minimum number must be reachable.
@@ -124,6 +144,22 @@ package struct GatewayWatch: Codable, Hashable, Sendable, CustomStringConvertibl
   }
 }
 
+extension GatewayWatch: Watching {
+  package static let traits = ProbeTraits(
+    name: "gateway",
+    release: Version(0, 1, 0),
+    tag: [9, 3],
+    subject: .host,
+    hasPublicArguments: true
+  )
+
+  package var summary: String { description }
+  package var noticesEnd: Bool { false }
+  package var debounce: Duration { .zero }
+  package var fingerprint: Fields { Fields(targets, atLeast, method?.rawValue, interface) }
+  package var needs: WatchNeeds { WatchNeeds(descriptors: targets.count, interface: interface) }
+}
+
 /// A file whose existence decides the verdict, or whose content adjusts the priority.
 package struct FileWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   package enum Rule: Codable, Hashable, Sendable {
@@ -152,6 +188,22 @@ package struct FileWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   }
 }
 
+extension FileWatch: Watching {
+  package static let traits = ProbeTraits(
+    name: "file",
+    release: Version(0, 1, 0),
+    tag: [9, 4],
+    subject: .host,
+    hasPublicArguments: true
+  )
+
+  package var summary: String { description }
+  package var noticesEnd: Bool { true }
+  package var debounce: Duration { .zero }
+  package var fingerprint: Fields { Fields(path, rule) }
+  package var needs: WatchNeeds { WatchNeeds(descriptors: 2, paths: [path], readsContent: rule == .weight) }
+}
+
 /// A file system that must have free space or be writable.
 package struct DiskWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   /// The minimum free space available to unprivileged users.
@@ -177,6 +229,22 @@ package struct DiskWatch: Codable, Hashable, Sendable, CustomStringConvertible {
   package var description: String {
     path + (free.map { ", \($0) free" } ?? "") + (isWritable ? ", writable" : "")
   }
+}
+
+extension DiskWatch: Watching {
+  package static let traits = ProbeTraits(
+    name: "disk",
+    release: Version(0, 1, 0),
+    tag: [9, 5],
+    subject: .host,
+    hasPublicArguments: true
+  )
+
+  package var summary: String { description }
+  package var noticesEnd: Bool { false }
+  package var debounce: Duration { .zero }
+  package var fingerprint: Fields { Fields(path, free, isWritable) }
+  package var needs: WatchNeeds { WatchNeeds(descriptors: 2, paths: [path]) }
 }
 
 extension DiskWatch.Room: CustomStringConvertible {
@@ -219,4 +287,20 @@ package struct ListenerWatch: Codable, Hashable, Sendable, CustomStringConvertib
   package var description: String {
     (address.map { "\(Endpoint(address: $0, port: port))" } ?? "\(port)") + "/\(transport.rawValue)"
   }
+}
+
+extension ListenerWatch: Watching {
+  package static let traits = ProbeTraits(
+    name: "listener",
+    release: Version(0, 1, 0),
+    tag: [9, 6],
+    subject: .serviceIndirectly,
+    hasPublicArguments: true
+  )
+
+  package var summary: String { description }
+  package var noticesEnd: Bool { false }
+  package var debounce: Duration { .zero }
+  package var fingerprint: Fields { Fields(address, Int(port), transport.rawValue) }
+  package var needs: WatchNeeds { WatchNeeds(descriptors: 2) }
 }

@@ -37,7 +37,7 @@ func makeClient(
   switch specification.kind {
   case .exec(let probe): return ExecProbeClient(probe, timeout: timeout, on: loop, report: report)
   case .watch(let watch): return watching(watch, timeout, loop, report)
-  case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .grpc:
+  default:
     if let prober {
       return RemoteProbeClient(specification, by: prober, failsWithoutProber: failsWithoutProber, report: report)
     }

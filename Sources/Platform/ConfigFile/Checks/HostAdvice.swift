@@ -179,14 +179,3 @@ extension VirtualRoute {
   /// Whether it is about the network of an address, and not about everything.
   fileprivate func reaches(_ address: IPAddress) -> Bool { !destination.isEverything && destination.contains(address) }
 }
-
-extension ProbeSpecification.Kind {
-  /// The interface that it needs, if it names one.
-  fileprivate var interface: String? {
-    switch self {
-    case .watch(.interface(let watch)): watch.name
-    case .watch(.gateway(let watch)): watch.interface
-    default: nil
-    }
-  }
-}

@@ -1,4 +1,4 @@
-// How many files batond has open at once at most: every connection, timer, pipe and watched process is one.
+// The most file descriptors that batond needs. Each connection, timer, pipe and watched process takes one.
 
 import Health
 import Settings
@@ -8,16 +8,16 @@ extension NodeConfiguration {
   package var openFiles: Int {
     let probes = settings.questions.reduce(0) { $0 + $1.specification.kind.openFiles }
     let hooks = settings.groups.count { !$0.hooks.isEmpty } * Self.filesOfCommand * 2
-    let providers: Int = settings.groups.count { $0.delivery.provider != nil } * Self.filesOfCommand
-    let ports: Int = settings.groups.count { $0.delivery.healthPort != nil }
-    let health: Int = ports == 0 ? 0 : ports + Self.filesOfHealthClients
+    let providers = settings.groups.count { $0.delivery.provider != nil } * Self.filesOfCommand
+    let ports = settings.groups.count { $0.delivery.healthPort != nil }
+    let health = ports == 0 ? 0 : ports + Self.filesOfHealthClients
     return Self.ownFiles + settings.node.addresses.count * 2 + probes + hooks + health + providers
   }
 
   /// Threads with their event queues and timers, the kernel's tables, and 64 clients of the control socket.
   private static let ownFiles = 128
   /// 64 connections to health ports, the next one, and what wakes their thread.
-  private static let filesOfHealthClients: Int = 66
+  private static let filesOfHealthClients = 66
   /// The process, its three pipes and what stops it.
   fileprivate static let filesOfCommand = 8
 }
@@ -26,10 +26,9 @@ extension ProbeSpecification.Kind {
   fileprivate var openFiles: Int {
     switch self {
     case .exec: NodeConfiguration.filesOfCommand
-    case .watch(.process(let watch)): if case .name(_, let minimum) = watch.source { minimum + 3 } else { 4 }
-    case .watch(.gateway(let watch)): watch.targets.count
-    // One connection that stands, or a look, and the next one.
-    case .tcp, .udp, .dns, .redis, .postgres, .mysql, .http, .grpc, .watch: 2
+    case .watch(let watch): watch.settings.needs.descriptors
+    // A service probe has its persistent connection and the next one.
+    default: 2
     }
   }
 }

@@ -1,5 +1,4 @@
-// `probes:`, what is asked of the local service, and what else is watched. A new kind of probe is a new case of
-// `ProbeSpecification.Kind`, a file in `ProbeKinds` that reads its keys, and its place in `ProbeKind.all`.
+// Reads the keys that all `probes` share. The keys of each kind are read in `ProbeKinds`.
 
 import Base
 import Health

@@ -4,7 +4,7 @@
 import Base
 import Health
 
-/// A probe as written, before it is known whom it asks.
+/// A probe as written, before a server's address is filled in.
 struct ServerProbe {
   /// The name of the service.
   let service: String
@@ -25,7 +25,7 @@ struct ServerProbe {
     }
   }
 
-  /// Asks a server for a connection, which a TCP service gives.
+  /// Returns a probe that only connects to the server.
   static func connection(to server: RealServer, of service: String) -> ProbeSpecification {
     ProbeSpecification(
       name: service,
@@ -39,7 +39,7 @@ struct ServerProbe {
   }
 
   /// The kinds whose main key says where to connect.
-  private static let targets: Set<String> = ["http", "tcp", "grpc", "redis", "postgres", "mysql", "dns", "udp"]
+  private static let targets = Set(ProbeTraits.all.filter(\.contactsService).map(\.name))
 
   private func read(_ entries: [YAMLNode.Entry], for server: RealServer) -> ProbeSpecification? {
     let entries = entries.map { YAMLNode.Entry(key: $0.key, value: filled($0.value, of: $0.key.value, for: server)) }

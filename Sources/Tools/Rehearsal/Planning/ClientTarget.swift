@@ -17,20 +17,17 @@ struct ClientTarget: Hashable, Sendable, CustomStringConvertible {
   var listener: String?
 
   /// These limit the load on the service and on the client.
-  static let mostAddresses: Int = 4
-  static let mostAtOnce: Int = 32
+  static let mostAddresses = 4
+  static let mostAtOnce = 32
 
   static func all(of group: GroupSettings, ports named: [UInt16]) -> [ClientTarget] {
     var found: [UInt16] = []
     var requests: [Kind] = []
     for probe in group.probes {
-      guard let port = probe.kind.endpoint?.port else { continue }
-      switch probe.kind {
-      case .udp, .dns, .mysql: continue
+      guard let port = probe.kind.endpoint?.port, probe.kind.traits.allowsBareConnections else { continue }
       // Other methods may change something.
-      case .http(let http) where http.tls == nil && ["GET", "HEAD"].contains(http.method):
+      if case .http(let http) = probe.kind, http.tls == nil, ["GET", "HEAD"].contains(http.method) {
         if named.isEmpty || named.contains(port) { requests.append(.http(http)) }
-      default: break
       }
       found.append(port)
     }

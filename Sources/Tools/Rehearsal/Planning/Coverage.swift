@@ -25,12 +25,9 @@ struct Coverage {
     plan.groups.flatMap { (group: GroupSettings) -> [String] in
       group.probes.compactMap { (probe: ProbeSpecification) -> String? in
         guard let port = probe.kind.endpoint?.port else { return nil }
-        let place: String = "port \(port), which a probe of \(group.name) names"
-        switch probe.kind {
-        case .udp, .dns: return "UDP \(place)"
-        default:
-          return namesPorts || targets.contains { $0.group == group.name && $0.port == port } ? nil : "TCP \(place)"
-        }
+        let place = "port \(port), which a probe of \(group.name) names"
+        if probe.kind.traits.usesUDP { return "UDP \(place)" }
+        return namesPorts || targets.contains { $0.group == group.name && $0.port == port } ? nil : "TCP \(place)"
       }.uniqued()
     }
   }

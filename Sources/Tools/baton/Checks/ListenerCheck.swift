@@ -54,13 +54,10 @@ struct ListenerCheck {
 
   /// The listening sockets of the service that a probe asks on this host.
   func sockets(of probe: ProbeSpecification.Kind) -> [Socket] {
-    switch probe {
     // Patroni's port is not the database's.
-    case .http(let http) where http.role != nil: return sockets(ofPrograms: ["postgres", "postmaster"])
-    case .postgres where probe.socket != nil: return sockets(ofPrograms: ["postgres", "postmaster", "pgbouncer"])
-    case .mysql where probe.socket != nil: return sockets(ofPrograms: ["mysqld", "mariadbd"])
-    case .redis where probe.socket != nil: return sockets(ofPrograms: ["redis-server", "valkey-server"])
-    default: break
+    if case .http(let http) = probe, http.role != nil { return sockets(ofPrograms: ["postgres", "postmaster"]) }
+    if case .database(let programs, _) = probe.traits.subject, probe.socket != nil {
+      return sockets(ofPrograms: programs)
     }
     guard let port: ClientPort = probe.clientPort else { return [] }
     let asked: [Socket] = sockets(on: port)
@@ -69,7 +66,7 @@ struct ListenerCheck {
     }
     // DNS needs both transports.
     if port.number == 53 { return all.filter { $0.port.number == 53 } }
-    return probe.isOfDatabase || port.transport == .udp ? asked : asked + siblings(of: asked)
+    return probe.traits.isOfDatabase || port.transport == .udp ? asked : asked + siblings(of: asked)
   }
 
   func sockets(on port: ClientPort) -> [Socket] { all.filter { $0.port == port } }
@@ -120,15 +117,7 @@ extension ProbeSpecification.Kind {
   var clientPort: ClientPort? {
     switch self {
     case .watch(.listener(let watch)): ClientPort(number: watch.port, transport: watch.transport == .tcp ? .tcp : .udp)
-    case .udp, .dns: endpoint.map { ClientPort(number: $0.port, transport: .udp) }
-    default: endpoint.map { ClientPort(number: $0.port, transport: .tcp) }
-    }
-  }
-
-  fileprivate var isOfDatabase: Bool {
-    switch self {
-    case .redis, .postgres, .mysql: true
-    default: false
+    default: endpoint.map { ClientPort(number: $0.port, transport: traits.usesUDP ? .udp : .tcp) }
     }
   }
 }

@@ -51,16 +51,15 @@ struct FirstProbeTrial {
     case .http(let probe) where probe.tls != nil: return greet(probe.listener)
     case .http(let probe) where probe.role != nil: return connect(to: probe.listener)
     case .http(let probe): return ask(probe)
-    case .redis(let probe): return connect(to: probe.target)
-    case .postgres(let probe): return connect(to: probe.target)
-    case .mysql(let probe): return connect(to: probe.target)
     case .watch(.listener(let watch)):
       let sockets = host.services.filter { $0.port == watch.port && $0.isUDP == (watch.transport == .udp) }
       let isOpen: Bool = sockets.contains { watch.address.map($0.serves) ?? !$0.addresses.allSatisfy(\.isLoopback) }
       return isOpen ? .passes : .fails("nothing listens on \(watch)")
     // The process was found a moment ago, by its socket.
     case .watch(.process): return .passes
-    case .watch, .exec, .grpc: return .reaches(untried: "it passes")
+    default:
+      guard kind.traits.isOfDatabase, let contact = kind.contact else { return .reaches(untried: "it passes") }
+      return connect(to: contact.target)
     }
   }
 
