@@ -45,7 +45,7 @@ struct JSONTableTests {
         follow: true,
         matching: EventFilter(
           group: "web",
-          kind: .peer,
+          kinds: [.peer],
           node: "beta",
           from: .now,
           until: .now,

@@ -205,8 +205,8 @@ package enum HostEvent: Sendable {
         pid: Int(report.pid),
         end: "\(report.end)",
         took: report.took,
-        obituaries: Int(report.obituaries),
-        restarts: Int(report.restarts),
+        obituaries: report.obituaries,
+        restarts: report.restarts,
         failures: report.failures
       ).fields
     case .guardian(.replaced(let old, let end, let new, let took)):

@@ -49,7 +49,7 @@ package struct FloodMeasurement: Sendable {
     while kind != .nothing, !result.isHarmless, result.pause > margin, runs < Self.mostRuns {
       narrate("not judged yet, because this machine was busy (\(result.text)); once more")
       result = try flood(kind, plan, workspace)
-      runs = runs + 1
+      runs += 1
     }
     return Finding(
       subject: "\(kind.rawValue), \(plan.interval.readable)\(plan.realtime ? ", realtime" : "")",
