@@ -9,7 +9,7 @@ import System
 /// Knows the action token by its digest.
 package struct ActionToken: Equatable, Sendable {
   /// Where `baton keygen --action-token` writes it unless told otherwise.
-  package static let defaultPath: String = "/etc/baton/action-token"
+  package static let defaultPath: String = DraftControl.usualTokenFile
   /// Guesses are not slowed down, so the token must be too long to guess.
   private static let lengths: ClosedRange<Int> = 32...256
 

@@ -93,6 +93,10 @@ extension Reader where Value == Int {
   }
 }
 
+extension DraftControl {
+  static let usualTokenFile = "/etc/baton/action-token"
+}
+
 extension Reader where Value == DraftControl {
   /// `control: { group: adm }`: the Unix group that may read the control socket.
   fileprivate static var control: Reader {
@@ -101,7 +105,7 @@ extension Reader where Value == DraftControl {
         group: map.optional("group", .text("the name of a Unix group", example: "adm")),
         actionTokenFile: map.optional(
           "action-token-file",
-          .text("the path of the action token's file", example: ActionToken.defaultPath)
+          .text("the path of the action token's file", example: DraftControl.usualTokenFile)
         )
       )
     }

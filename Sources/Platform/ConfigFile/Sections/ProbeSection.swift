@@ -4,27 +4,6 @@ import Base
 import Health
 import Settings
 
-/// What holds for a probe unless the file says otherwise.
-package enum ProbeDefaults {
-  /// The time between two attempts.
-  package static let interval: Duration = .seconds(1)
-  /// The longest an attempt may take, where the interval is not shorter.
-  package static let timeout: Duration = .seconds(1)
-  /// Two successes: one could be luck while a service is still starting.
-  package static let rise = 2
-  /// Three failures: a single lost packet or slow answer moves nothing. A service whose process dies is noticed at once
-  /// all the same when it holds an HTTP probe's connection, because that breaks.
-  package static let fall = 3
-  /// The longest time for which a flapping service must stay healthy.
-  package static let longestHoldDown: Duration = .seconds(60)
-  /// Success and redirection, as load balancers have it.
-  package static let expectedStatus = [200...399]
-  /// A check asks, and needs no more rights for that than anybody has.
-  package static let user = "nobody"
-  /// The longest body that is read, in bytes.
-  package static let maximumBody = 1 << 20
-}
-
 extension Reader where Value == [DraftProbe] {
   static func probes(hasVIPs: Bool) -> Reader {
     named("probe", count: 0...GroupSettings.maximumProbes, example: "http: { http: \"http://127.0.0.1/\" }") { name in

@@ -3,12 +3,6 @@
 
 import Base
 
-/// A value together with where it stands.
-struct Located<Value> {
-  var value: Value
-  var position: SourcePosition
-}
-
 extension Located: Equatable where Value: Equatable {}
 extension Located: Sendable where Value: Sendable {}
 

@@ -1,0 +1,5 @@
+/// A value together with where it stands.
+struct Located<Value> {
+  var value: Value
+  var position: SourcePosition
+}
