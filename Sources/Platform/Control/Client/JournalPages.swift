@@ -1,33 +1,17 @@
 // A long journal is read in pages, from its end, so that the agent never has more than one of them in memory.
 
-/// Tells a record from all others of a journal.
-package struct EventPosition: Codable, Hashable, Sendable {
-  package let time: Timestamp
-  package let sequence: UInt64
-
-  package init(time: Timestamp, sequence: UInt64) { (self.time, self.sequence) = (time, sequence) }
-}
-
-extension EventRecord {
-  package var position: EventPosition { EventPosition(time: time, sequence: sequence) }
-}
-
-extension ControlProtocol {
-  /// How many records are asked for at once.
-  package static let pageSize: Int = 500
-}
-
 extension ControlClient {
   /// The last records that a filter admits, however many they are, oldest first. The filter has to name a time.
   ///
-  /// - Parameter isEnough: Whether nothing is wanted that is older than a page.
+  /// - Parameter isEnough: Whether to stop after this page.
   package func journal(
     matching filter: EventFilter,
     limit: Int = .max,
     isEnough: ([EventRecord]) -> Bool = { _ in false }
   ) throws(ControlError) -> [EventRecord] {
     var pages: [[EventRecord]] = []
-    var (next, rest): (EventFilter, Int) = (filter, limit)
+    var next = filter
+    var rest = limit
     var positions: Set<EventPosition> = []
     while rest > 0 {
       // Only those after the first are cut short where records name thousands of groups.
@@ -39,7 +23,8 @@ extension ControlClient {
       }
       guard let first = page.first, positions.insert(first.position).inserted else { break }
       pages.append(page)
-      (next.before, rest) = (first.position, isEnough(page) ? 0 : rest - page.count)
+      next.before = first.position
+      rest = isEnough(page) ? 0 : rest - page.count
     }
     return pages.reversed().flatMap(\.self)
   }

@@ -2,7 +2,7 @@
 
 import FoundationEssentials
 
-/// A line that is no message.
+/// A line that is not a valid message.
 package enum ProtocolError: Error, Hashable, Sendable {
   /// A line is longer than this many bytes.
   case lineTooLong(limit: Int)
@@ -10,7 +10,7 @@ package enum ProtocolError: Error, Hashable, Sendable {
   case malformed(String)
   /// The other side speaks this version, which this software does not.
   case unsupportedVersion(Int)
-  /// The command is none that this software knows.
+  /// This release does not know the command.
   case unknownCommand(String)
   /// A message could not be written as JSON; carries the cause.
   case unencodable(String)
@@ -25,22 +25,6 @@ extension ProtocolError: CustomStringConvertible {
       "protocol version \(version) is not spoken here (this is version \(ControlProtocol.version))"
     case .unknownCommand(let name): "unknown command \"\(name)\""
     case .unencodable(let cause): "a message cannot be written as JSON: \(cause)"
-    }
-  }
-
-  /// The error as sent to the client.
-  package var failure: Failure {
-    switch self {
-    case .lineTooLong, .malformed: Failure(.badRequest, description)
-    case .unsupportedVersion:
-      Failure(.unsupportedVersion, description, hint: "this batond is older than the CLI: restart it after an upgrade")
-    case .unknownCommand:
-      Failure(
-        .unknownCommand,
-        description,
-        hint: "this batond knows: \(Command.names.joined(separator: ", "))"
-      )
-    case .unencodable: Failure(.internal, description)
     }
   }
 }

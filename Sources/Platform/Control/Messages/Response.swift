@@ -169,3 +169,21 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
     Failure(.unknownNode, "there is no node \"\(name)\"", hint: "nodes are: \(known.joined(separator: ", "))")
   }
 }
+
+extension ProtocolError {
+  /// The error as sent to the client.
+  package var failure: Failure {
+    switch self {
+    case .lineTooLong, .malformed: Failure(.badRequest, description)
+    case .unsupportedVersion:
+      Failure(.unsupportedVersion, description, hint: "this batond is older than the CLI: restart it after an upgrade")
+    case .unknownCommand:
+      Failure(
+        .unknownCommand,
+        description,
+        hint: "this batond knows: \(Command.names.joined(separator: ", "))"
+      )
+    case .unencodable: Failure(.internal, description)
+    }
+  }
+}
