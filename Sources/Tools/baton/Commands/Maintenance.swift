@@ -13,7 +13,6 @@ struct Maintenance: ParsableCommand {
       """
   )
 
-  /// What is asked for.
   enum Switch: String, CaseIterable, ExpressibleByArgument {
     case on, off
   }
@@ -28,7 +27,7 @@ struct Maintenance: ParsableCommand {
   var span: Span?
 
   @Flag(help: "Return when this host serves no clients and can be rebooted; fail if a group still needs it.")
-  var wait: Bool = false
+  var wait = false
 
   @Flag(help: "Print JSON.")
   var json = false
@@ -58,30 +57,4 @@ struct Maintenance: ParsableCommand {
       drain.show(daemon)
     }
   }
-}
-
-/// A span of time as an operator types it: whole numbers with units, `30m`, `1h30m`.
-struct Span: ExpressibleByArgument, Equatable {
-  /// The span, at least 1 and at most a year.
-  let seconds: Int
-
-  init?(argument: String) {
-    var total = 0
-    var digits = ""
-    for character in argument {
-      if character.isASCII, character.isNumber {
-        digits.append(character)
-        continue
-      }
-      guard let unit = Self.units[character], let count = Int(digits) else { return nil }
-      let (product, overflow) = count.multipliedReportingOverflow(by: unit)
-      guard !overflow, product <= ControlProtocol.maximumMaintenance else { return nil }
-      total += product
-      digits = ""
-    }
-    guard digits.isEmpty, (1...ControlProtocol.maximumMaintenance).contains(total) else { return nil }
-    seconds = total
-  }
-
-  private static let units: [Character: Int] = ["s": 1, "m": 60, "h": 3_600, "d": 86_400]
 }
