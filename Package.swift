@@ -31,7 +31,7 @@ func settings(of target: String) -> [SwiftSetting] {
   switch target {
   case "Drill", "failover-drill", "Fuzzing", "Rehearsal", "Rollout", "Testbed":
     strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
-  case "baton", "ConfigFile", "Control", "ControlServer", "Journal", "KeepalivedImport", "StatusServer":
+  case "baton", "ConfigFile", "ConfigText", "Control", "ControlServer", "Journal", "KeepalivedImport", "StatusServer":
     strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
   default: strict
   }
@@ -185,11 +185,14 @@ let package = Package(
     ),
 
     // Tools are the command line and the web server.
+    // The texts of baton check and baton init
+    tools.library("ConfigText", ["Balancing", "Base", "BGP", "ConfigFile", "Etcd", "Health", "Settings", "VRRP"]),
     tools.library("KeepalivedImport", ["Base"]),
     tools.program(
       "baton",
       [
-        "Balancing", "Base", "BGP", "ConfigFile", "Control", "Health", "KeepalivedImport", "LinuxNetwork", "Rehearsal",
+        "Balancing", "Base", "BGP", "ConfigFile", "ConfigText", "Control", "Health", "KeepalivedImport", "LinuxNetwork",
+        "Rehearsal",
         "Rollout", "Settings", "Sodium", "System", argumentParser,
       ]
     ),
@@ -228,7 +231,8 @@ let package = Package(
     lab.library(
       "Fuzzing",
       [
-        "Agent", "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Etcd", "Guardian",
+        "Agent", "Base", "BGP", "Cloud", "ConfigFile", "ConfigText", "Connections", "Control", "Election", "Etcd",
+        "Guardian",
         "Health", "Heartbeats", "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording",
         "Settings", "Simulation", "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
       ]
@@ -249,11 +253,15 @@ let package = Package(
     unit.tests(
       "ConfigurationTests",
       [
-        "Balancing", "Base", "BGP", "ConfigFile", "Election", "Health", "Protocols", "Settings", "System", "VRRP",
+        "Balancing", "Base", "BGP", "ConfigFile", "ConfigText", "Election", "Health", "Protocols", "Settings", "System",
+        "VRRP",
       ]
     ),
     unit.tests("ConnectionsTests", ["Balancing", "Base", "Connections", "Settings"]),
-    unit.tests("ControlTests", ["Base", "baton", "ConfigFile", "Control", "Settings", "System", argumentParser]),
+    unit.tests(
+      "ControlTests",
+      ["Base", "baton", "ConfigFile", "ConfigText", "Control", "Settings", "System", argumentParser]
+    ),
     unit.tests(
       "DocumentTests",
       [

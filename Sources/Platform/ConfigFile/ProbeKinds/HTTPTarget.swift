@@ -3,17 +3,17 @@
 import Base
 
 /// `http://ADDRESS[:PORT][/PATH]`, or `https://`, taken apart (RFC 3986; RFC 9112, section 3.2.1).
-struct HTTPTarget: Equatable {
-  var endpoint: Endpoint
+package struct HTTPTarget: Equatable {
+  package var endpoint: Endpoint
   /// Whether the scheme is `https`.
-  var speaksTLS: Bool
+  package var speaksTLS: Bool
   /// The origin-form target, with the query if there is one.
-  var path: String
+  package var path: String
   /// The `Host` header field: the URL's authority, without the port where that is 80, or 443 with TLS (RFC 9110, section
   /// 4.2.3).
-  var host: String
+  package var host: String
 
-  init(_ url: String) throws(UnreadableText) {
+  package init(_ url: String) throws(UnreadableText) {
     let scheme = url.prefix { $0 != ":" }.lowercased()
     let afterScheme = url.dropFirst(scheme.count)
     guard afterScheme.hasPrefix("://"), !scheme.isEmpty else {

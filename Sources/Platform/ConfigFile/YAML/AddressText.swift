@@ -4,7 +4,7 @@
 import Base
 
 /// Readers of the forms in which addresses are written.
-enum AddressText {
+package enum AddressText {
   /// A bare address.
   ///
   /// - Parameter purpose: What must not depend on DNS, for the message about a host name.
@@ -40,7 +40,7 @@ enum AddressText {
   }
 
   /// An address that a node can send heartbeats from.
-  static func nodeAddress(_ text: String) throws(UnreadableText) -> IPAddress {
+  package static func nodeAddress(_ text: String) throws(UnreadableText) -> IPAddress {
     let address = try address(text, "heartbeats")
     try checkUnicast(address)
     guard !address.isLinkLocal else {
@@ -53,7 +53,7 @@ enum AddressText {
   }
 
   /// A virtual address, `ADDRESS/PREFIX` or `ADDRESS/PREFIX on INTERFACE`.
-  static func virtualAddress(_ text: String) throws(UnreadableText) -> (IPAddress, Int, interface: String?) {
+  package static func virtualAddress(_ text: String) throws(UnreadableText) -> (IPAddress, Int, interface: String?) {
     let words = text.split(separator: " ")
     guard words.count == 1 || words.count == 3 && words[1] == "on" else {
       throw UnreadableText(
@@ -94,7 +94,7 @@ enum AddressText {
   }
 
   /// `ADDRESS:PORT`, `[ADDRESS]:PORT` or `localhost:PORT`.
-  static func endpoint(_ text: String, usualPort: UInt16 = 80) throws(UnreadableText) -> Endpoint {
+  package static func endpoint(_ text: String, usualPort: UInt16 = 80) throws(UnreadableText) -> Endpoint {
     try refusePortAlone(text)
     let (host, portText) = try split(text)
     guard let portText else {
@@ -128,7 +128,7 @@ enum AddressText {
     return address
   }
 
-  static func port(_ text: String) throws(UnreadableText) -> UInt16 {
+  package static func port(_ text: String) throws(UnreadableText) -> UInt16 {
     if text.hasPrefix("0"), let port = UInt16(text), port > 0 {
       throw UnreadableText("the port \(quoted(text)) has leading zeros", "write `\(port)`")
     }

@@ -108,7 +108,7 @@ extension Reader where Value == String {
 enum InterfaceName {
   /// The name itself when the kernel would accept it: 1 to 15 bytes (IFNAMSIZ), no `/`, `:`, blank or control
   /// character.
-  static func check(_ name: String) throws(UnreadableText) -> String {
+  package static func check(_ name: String) throws(UnreadableText) -> String {
     guard (1...15).contains(name.utf8.count) else {
       throw UnreadableText(
         "expected the name of a network interface, 1 to 15 characters long, found \(quoted(name))",
@@ -124,9 +124,9 @@ enum InterfaceName {
 }
 
 /// Names that operators give to clusters, nodes, groups and probes: they appear in commands, metrics and file names.
-enum Name {
+package enum Name {
   /// Accepts 1 to 63 of `A-Z a-z 0-9 . _ -`, the length of a label in DNS (RFC 1035, section 2.3.4).
-  static func check(_ name: String, _ noun: String) throws(UnreadableText) {
+  package static func check(_ name: String, _ noun: String) throws(UnreadableText) {
     let isValid = name.utf8.allSatisfy { byte in
       switch byte {
       case UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"),

@@ -3,9 +3,6 @@
 
 import Base
 
-extension Located: Equatable where Value: Equatable {}
-extension Located: Sendable where Value: Sendable {}
-
 struct YAMLNode {
   /// One `key: value`.
   struct Entry {
