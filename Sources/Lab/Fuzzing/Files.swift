@@ -1,5 +1,6 @@
 // The files that an operator writes: the configuration and the keys.
 
+import ConfigText
 import Base
 import ConfigFile
 import Election

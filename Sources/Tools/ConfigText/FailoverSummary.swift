@@ -1,5 +1,6 @@
 // The lines with which `baton check` opens: how long each kind of failure keeps clients waiting.
 
+import ConfigFile
 import Base
 import Etcd
 import Health

@@ -1,5 +1,6 @@
 // The file that `baton init` writes. Operators go on to edit it, so its comments explain each part.
 
+import ConfigFile
 import Base
 import Settings
 

@@ -1,5 +1,6 @@
 // The report as `baton check` prints it: the answer to "what happens when …", one fact a line.
 
+import ConfigFile
 import Base
 import Etcd
 import Health

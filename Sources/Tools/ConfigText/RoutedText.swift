@@ -1,5 +1,6 @@
 // What `baton check` says of BGP: whom this node connects to, and how soon routers follow a failure.
 
+import ConfigFile
 import BGP
 import Base
 import Settings

@@ -1,5 +1,6 @@
 // `bgp`, `mode` and `handover-only`: what they come to on each node, and what is said of mistakes.
 
+import ConfigText
 import BGP
 import Base
 import ConfigFile

@@ -1,5 +1,6 @@
 // `drain` is opt-in, and refused where two hosts must not serve or the means are missing.
 
+import ConfigText
 import ConfigFile
 import Settings
 import Testing

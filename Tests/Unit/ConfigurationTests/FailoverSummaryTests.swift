@@ -1,5 +1,6 @@
 // The opening of `baton check`.
 
+import ConfigText
 import ConfigFile
 import Testing
 

@@ -1,5 +1,6 @@
 // The file that `baton init` writes is one that Baton takes without a word.
 
+import ConfigText
 import Base
 import ConfigFile
 import Testing

@@ -1,5 +1,6 @@
 // `health-port`: what it comes to, and where it is refused.
 
+import ConfigText
 import ConfigFile
 import Settings
 import Testing

@@ -1,5 +1,6 @@
 // `ride-through`, `run-hooks` and `heartbeat.timeout`: their defaults, where they are refused, and what is advised.
 
+import ConfigText
 import Base
 import ConfigFile
 import Settings

@@ -1,5 +1,6 @@
 // `hooks:` as typed values, and what is said about mistakes in it.
 
+import ConfigText
 import ConfigFile
 import Settings
 import Testing

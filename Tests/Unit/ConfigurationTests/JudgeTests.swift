@@ -1,5 +1,6 @@
 // Rules over probes, and the rhythm of probes, as the file says them.
 
+import ConfigText
 import ConfigFile
 import Health
 import Testing

@@ -1,5 +1,6 @@
 // `peers`: the services that other nodes ask as well.
 
+import ConfigText
 import ConfigFile
 import Health
 import Testing

@@ -1,5 +1,6 @@
 // `provider:` in its two forms, groups without a local address, and what is refused beside it.
 
+import ConfigText
 import Base
 import ConfigFile
 import Settings

@@ -1,5 +1,6 @@
 // What `baton check` says follows from a file.
 
+import ConfigText
 import Base
 import ConfigFile
 import Election

@@ -1,6 +1,7 @@
 // Damaged files: whatever a disk, an editor or a hand does to a good file, reading it ends, and ends in a configuration
 // or in at least one error with a place in the file.
 
+import ConfigText
 import ConfigFile
 import Glibc
 import Testing

@@ -1,5 +1,6 @@
 // Virtual services as people write them, and what is said about mistakes in them.
 
+import ConfigText
 import Balancing
 import Base
 import ConfigFile

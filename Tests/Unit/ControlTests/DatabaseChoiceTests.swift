@@ -1,5 +1,6 @@
 // What `baton init` writes on the host of a database.
 
+import ConfigText
 import Base
 import ConfigFile
 import Settings

@@ -1,5 +1,6 @@
 // The files of `baton init`: both or neither, and never in the place of others.
 
+import ConfigText
 import ConfigFile
 import Glibc
 import Testing

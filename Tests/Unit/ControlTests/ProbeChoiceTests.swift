@@ -1,5 +1,6 @@
 // The probe that `baton init` writes for each service that it may find, and the result of trying it.
 
+import ConfigText
 import Base
 import ConfigFile
 import Testing

@@ -1,6 +1,7 @@
 // `baton check`: what a daemon would say to a file, before any daemon sees it, and what follows from the file if it is
 // right.
 
+import ConfigText
 import ArgumentParser
 import Base
 import ConfigFile

@@ -1,5 +1,6 @@
 // `baton diagnose`: looks for the usual mistakes by trying, and packs what a bug report needs.
 
+import ConfigText
 import ArgumentParser
 import ConfigFile
 import Control

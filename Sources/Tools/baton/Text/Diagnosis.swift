@@ -1,5 +1,6 @@
 // Collects findings in the order in which an operator would look: this host, the peers, the groups.
 
+import ConfigText
 import Base
 import ConfigFile
 import Control

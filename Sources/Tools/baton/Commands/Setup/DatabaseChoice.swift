@@ -1,6 +1,7 @@
 // The probe that `baton init` writes for a database. It asks for the role, since any other would put the VIP on a
 // replica. Unix sockets come first because they need no password; what the operator has to do for the login is printed.
 
+import ConfigText
 import Base
 import ConfigFile
 

@@ -1,5 +1,6 @@
 // The two files that a cluster begins with. Either both are there in the end, or nothing is that was not there before.
 
+import ConfigText
 import ArgumentParser
 import Base
 import ConfigFile

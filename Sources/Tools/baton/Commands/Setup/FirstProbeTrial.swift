@@ -2,6 +2,7 @@
 //
 // `baton` has neither a TLS library nor database clients. It tries the first step of such probes, and says so.
 
+import ConfigText
 import Base
 import ConfigFile
 import Health

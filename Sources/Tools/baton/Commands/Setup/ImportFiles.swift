@@ -1,5 +1,6 @@
 // `baton import`: the files of another program become the first configuration of a cluster.
 
+import ConfigText
 import ArgumentParser
 import Base
 import ConfigFile

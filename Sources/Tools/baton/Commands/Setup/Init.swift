@@ -1,5 +1,6 @@
 // `baton init`: the first configuration of a cluster, and its key.
 
+import ConfigText
 import ArgumentParser
 import Base
 import ConfigFile

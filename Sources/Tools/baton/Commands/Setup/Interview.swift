@@ -1,6 +1,7 @@
 // Gathers the answers for a first configuration from options, the host and the user, in this order. Detected values are
 // offered as defaults, or used directly in a non-interactive run.
 
+import ConfigText
 import Base
 import ConfigFile
 

@@ -1,5 +1,6 @@
 // What `baton init` says in the end: what it has written, and the command that follows, to be copied as it is.
 
+import ConfigText
 import Base
 import ConfigFile
 

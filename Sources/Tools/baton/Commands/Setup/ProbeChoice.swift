@@ -6,6 +6,7 @@
 // notices the exit by its standing connection, and beside any other the process is watched. `hold` is never chosen: an
 // idle connection blocks a server that takes one client at a time, and nginx does not close it when it stops in order.
 
+import ConfigText
 import Base
 import ConfigFile
 

@@ -1,5 +1,6 @@
 // Finds the service that `baton init` is to probe: the one that `--probe` names, or those that clients can reach.
 
+import ConfigText
 import Base
 import ConfigFile
 
