@@ -185,15 +185,13 @@ let package = Package(
     ),
 
     // Tools are the command line and the web server.
-    // The texts of baton check and baton init
     tools.library("ConfigText", ["Balancing", "Base", "BGP", "ConfigFile", "Etcd", "Health", "Settings", "VRRP"]),
     tools.library("KeepalivedImport", ["Base"]),
     tools.program(
       "baton",
       [
         "Balancing", "Base", "BGP", "ConfigFile", "ConfigText", "Control", "Health", "KeepalivedImport", "LinuxNetwork",
-        "Rehearsal",
-        "Rollout", "Settings", "Sodium", "System", argumentParser,
+        "Rehearsal", "Rollout", "Settings", "Sodium", "System", argumentParser,
       ]
     ),
     tools.library(
@@ -232,9 +230,9 @@ let package = Package(
       "Fuzzing",
       [
         "Agent", "Base", "BGP", "Cloud", "ConfigFile", "ConfigText", "Connections", "Control", "Election", "Etcd",
-        "Guardian",
-        "Health", "Heartbeats", "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols", "Recording",
-        "Settings", "Simulation", "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore, nioEmbedded,
+        "Guardian", "Health", "Heartbeats", "Journal", "KeepalivedImport", "LinuxNetwork", "Probes", "Protocols",
+        "Recording", "Settings", "Simulation", "Sodium", "Speaker", "StatusServer", "System", "VRRP", "Wire", nioCore,
+        nioEmbedded,
       ]
     ),
 

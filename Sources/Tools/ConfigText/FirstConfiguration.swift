@@ -4,7 +4,7 @@ import ConfigFile
 import Base
 import Settings
 
-/// A small configuration as it is put together from a few answers.
+/// A small configuration built from a few answers.
 package struct FirstConfiguration: Hashable, Sendable {
   /// The name of the cluster and its group.
   package var name: String
@@ -12,11 +12,14 @@ package struct FirstConfiguration: Hashable, Sendable {
   /// A host that only votes; nil for none.
   package var witness: Node?
   package var virtualAddresses: [VirtualAddress]
-  /// Nil when no service is asked.
+  /// Nil if no service is probed.
   package var probe: Probe?
 
   package init(name: String, nodes: [Node], virtualAddresses: [VirtualAddress], probe: Probe?) {
-    (self.name, self.nodes, self.virtualAddresses, self.probe) = (name, nodes, virtualAddresses, probe)
+    self.name = name
+    self.nodes = nodes
+    self.virtualAddresses = virtualAddresses
+    self.probe = probe
   }
 
   /// The nodes and the witness.
@@ -27,7 +30,8 @@ package struct FirstConfiguration: Hashable, Sendable {
     package let address: IPAddress
 
     package init(name: String, address: String) throws(UnreadableText) {
-      (self.name, self.address) = (try Self.checkedName(name), try AddressText.nodeAddress(address))
+      self.name = try Self.checkedName(name)
+      self.address = try AddressText.nodeAddress(address)
     }
 
     /// The name itself, if a node may have it.
@@ -56,7 +60,7 @@ package struct FirstConfiguration: Hashable, Sendable {
     /// The name of a process that is watched beside it; nil for none.
     package let process: String?
     /// Whether the service is a web server or proxy, which may serve on two hosts at once.
-    package var isOfWebServer: Bool = false
+    package var isOfWebServer = false
     /// Lines for the operator: the steps that the probe needs before it can pass, and its limits.
     package var preparation: [String] = []
     /// The socket of the clients, which is watched beside a probe that asks another port.
@@ -65,7 +69,7 @@ package struct FirstConfiguration: Hashable, Sendable {
     package var remark: String?
 
     /// Confirms a first failure in a fifth of a second instead of two seconds.
-    package static let quickRetry: String = "fast-interval: 100ms"
+    package static let quickRetry = "fast-interval: 100ms"
 
     /// Finds a new primary within half a second, and tolerates three seconds without an answer, as the defaults do.
     package static let primary: [String] = ["role: primary", "interval: 500ms", "fall: 6"]
@@ -140,7 +144,7 @@ package struct FirstConfiguration: Hashable, Sendable {
   }
 }
 
-/// A virtual address as people name it at first: its prefix length and interface can often be found out.
+/// A VIP as the operator types it. A missing prefix length or interface can often be detected.
 package struct WantedAddress: Hashable, Sendable {
   package let address: IPAddress
   package let prefixLength: Int?
@@ -151,7 +155,9 @@ package struct WantedAddress: Hashable, Sendable {
     let isComplete = text.contains("/") || text.contains(" ")
     // Any prefix length will do to read the rest.
     let (address, prefixLength, interface) = try AddressText.virtualAddress(text + (isComplete ? "" : "/32"))
-    (self.address, self.prefixLength, self.interface) = (address, isComplete ? prefixLength : nil, interface)
+    self.address = address
+    self.prefixLength = isComplete ? prefixLength : nil
+    self.interface = interface
   }
 }
 

@@ -8,18 +8,13 @@ struct PublicWords {
 
   mutating func add(_ keys: [String]) { words.formUnion(keys) }
 
-  /// A key without a value may be the rest of a value that a comma has cut off.
-  mutating func add(keysOf entries: [YAMLNode.Entry]) {
-    for entry in entries where !entry.value.isEmpty && !entry.key.value.contains(" ") { words.insert(entry.key.value) }
-  }
-
   /// The same errors, each with its public text.
   func marking(_ errors: ConfigurationErrors) -> ConfigurationErrors {
     let marked: [Diagnostic] = errors.diagnostics.map { diagnostic in
       let message: String = elide(diagnostic.message)
       let isPublic: Bool = message == diagnostic.message && diagnostic.suggestion.map(elide) == diagnostic.suggestion
       guard !isPublic, diagnostic.position != .wholeFile else { return diagnostic }
-      var result: Diagnostic = diagnostic
+      var result = diagnostic
       result.publicText = UnreadableText(message, "run `baton check` on the file for details")
       return result
     }
