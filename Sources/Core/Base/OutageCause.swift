@@ -22,11 +22,25 @@ package struct OutageCause: Hashable, Sendable {
   package var text: String
 
   package init(_ origin: Origin, isPlanned: Bool = false, _ text: String) {
-    (self.origin, self.isPlanned, self.text) = (origin, isPlanned, text)
+    self.origin = origin
+    self.isPlanned = isPlanned
+    self.text = text
   }
 }
 
 extension OutageCause {
+  package static func failure(of probe: String, on node: String, outcome: String) -> OutageCause {
+    OutageCause(.software, "\(failurePrefix(of: probe, on: node)) \(outcome)")
+  }
+
+  /// Whether the text of a cause is about this failure.
+  package static func mentionsFailure(of probe: String, on node: String, in text: String) -> Bool {
+    "\(text):".contains(failurePrefix(of: probe, on: node))
+  }
+
+  /// Journals and heartbeats carry the probe and the node only in this form, so it must not change.
+  private static func failurePrefix(of probe: String, on node: String) -> String { "probe \(probe) fails on \(node):" }
+
   /// A master is not heard any more.
   package static func silence(of node: String) -> OutageCause {
     OutageCause(.unknown, "\(node) fell silent: its power, its kernel or its network")

@@ -30,7 +30,7 @@ struct Symptoms {
       return nil
     }
     let since: Instant = start(of: health.probes[index].specification, in: group) ?? now
-    return (since, OutageCause(.software, "probe \(fault.name) fails on \(node): \(outcome)"))
+    return (since, OutageCause.failure(of: fault.name, on: node, outcome: "\(outcome)"))
   }
 
   /// Returns why the clients may not be served.

@@ -9,16 +9,18 @@ package struct DrillReport: Encodable, Sendable {
 
   /// The idle connections that were open when a step began.
   struct Connections: Encodable, Hashable, Sendable {
-    var kept: Int = 0
+    var kept = 0
     /// Reset or closed, so that a client would reconnect.
-    var told: Int = 0
+    var told = 0
     /// Broken without the client's knowledge.
-    var hung: Int = 0
+    var hung = 0
   }
 
   struct Measurement: Encodable, Sendable {
+    enum Kind: String, Encodable, Sendable, CaseIterable { case ping, tcp, http }
+
     let group: String
-    let kind: String
+    let kind: Kind
     let address: String
     @Nullable var port: UInt16?
     let outageMilliseconds: Int
@@ -64,12 +66,12 @@ package struct DrillReport: Encodable, Sendable {
     let groups: [String]
     let began: Timestamp
     var ended: Timestamp
-    var outageMilliseconds: Int = 0
+    var outageMilliseconds = 0
     var measurements: [Measurement] = []
     var connections = Connections()
     var successors: [String] = []
     var hooks: [HookRun] = []
-    var twoHoldersMilliseconds: Int = 0
+    var twoHoldersMilliseconds = 0
     @Nullable var forecastMilliseconds: Int? = nil
     var forecastSuccessors: [String] = []
     @Nullable var failure: Failure? = nil

@@ -52,7 +52,7 @@ struct MasterChange: Hashable, Sendable {
     guard !wasMissed, let end = outages.min(by: { distance($0) < distance($1) }), distance(end) <= 2_000 else { return }
     outage = .seconds(end.seconds)
     isDrill = end.drill == true
-    guard isPlanned == nil || end.origin != "unknown" else { return }
+    guard isPlanned == nil || end.origin != .unknown else { return }
     isPlanned = end.planned
     cause = end.cause
   }

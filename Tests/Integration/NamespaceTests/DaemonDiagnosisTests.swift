@@ -52,7 +52,7 @@ extension BatonTests {
         try pair.end(alpha, by: SIGKILL)
         try pair.wait(for: "beta to take over") { pair.group(on: beta)?.state == .master }
         let seen = try outages()
-        #expect(seen.count == 1 && seen[0].origin == "unknown" && !seen[0].planned, "\(seen)")
+        #expect(seen.count == 1 && seen[0].origin == .unknown && !seen[0].planned, "\(seen)")
         #expect(seen.allSatisfy { (0.3...5).contains($0.seconds) })
 
         try pair.start(on: alpha)
@@ -61,7 +61,7 @@ extension BatonTests {
         try Files.write(try pair.baton(alpha, "events", "--json", "--since", "1h").output, to: journal)
         // Alpha took the group back by a handover, which may take a millisecond.
         let known = try #require(try outages("--journal", journal).first { !$0.planned })
-        #expect(known.origin == "software" && known.cause == "the agent died", "\(known)")
+        #expect(known.origin == .software && known.cause == "the agent died", "\(known)")
         #expect(try pair.baton(beta, "report").output.contains("% available over"))
       }
     }

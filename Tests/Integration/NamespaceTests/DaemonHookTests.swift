@@ -66,7 +66,7 @@ extension BatonTests {
         let check = pair.alpha.directory + "/check"
         chmod(check, 0o777)
         try pair.wait(for: "a refusal") {
-          pair.group(on: pair.alpha)?.probes.first?.lastOutcome?.contains(check) == true
+          pair.group(on: pair.alpha)?.probes.first?.lastOutcome?.rawValue.contains(check) == true
         }
         try pair.wait(for: "beta's warning") { pair.group(on: pair.beta)?.warnings.isEmpty == false }
         #expect(pair.group(on: pair.alpha)?.probes.first?.verdict == .passing)

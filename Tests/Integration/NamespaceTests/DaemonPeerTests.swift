@@ -30,7 +30,7 @@ extension BatonTests {
 
     /// The result of the other node's probe of the service on a host.
     private func words(on host: Host, _ pair: Cluster<DaemonPlan>) -> [String]? {
-      pair.group(on: host)?.probes.first?.peers?.found.map(\.outcome)
+      pair.group(on: host)?.probes.first?.peers?.found.map(\.outcome.rawValue)
     }
 
     /// Refuses connections to the service's port that arrive on an interface of a host.
@@ -61,7 +61,7 @@ extension BatonTests {
         #expect(words(on: alpha, pair) == ["connection refused"])
         #expect(probe.peers?.found.map(\.node) == ["beta"])
         let found = pair.group(on: beta)?.nodes.first { $0.node == alpha.name }?.found
-        #expect(found == [PeerProbeReport(name: "http", outcome: "connection refused")])
+        #expect(found == [PeerProbeReport(name: "http", outcome: .init(rawValue: "connection refused"))])
         let note = "↳ probed from beta: connection refused, so it counts as failing (peers: either)"
         #expect(try pair.baton(alpha, "probes").output.contains(note))
         #expect(try pair.baton(beta, "probes").output.contains("↳ probed from here: http: connection refused"))

@@ -69,7 +69,7 @@ extension BatonTests {
 
     private func isFoundOut(_ name: String, _ reports: [ProbeReport]) -> Bool {
       guard let question = HostileServer.attacks.first(where: { $0.name == name }) else { return false }
-      return reports.first { $0.name == name }?.lastOutcome?.hasPrefix(question.outcome) ?? false
+      return reports.first { $0.name == name }?.lastOutcome?.rawValue.hasPrefix(question.outcome) ?? false
     }
   }
 }

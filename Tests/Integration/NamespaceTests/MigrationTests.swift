@@ -35,7 +35,7 @@ extension BatonTests {
         try write(file, on: alpha, in: pair)
         try pair.start(on: alpha)
         try pair.wait(for: "alpha to stand by") { pair.group(on: alpha)?.state == .backup }
-        #expect(pair.group(on: alpha)?.safety == "vrrp")
+        #expect(pair.group(on: alpha)?.safety == .vrrp)
         // 3. The standby gets its own priority again, and the address goes back.
         try write(file, on: beta, in: pair)
         try pair.reload(beta)
@@ -47,7 +47,7 @@ extension BatonTests {
           try pair.expectToLast("alpha serves", for: .seconds(5)) { pair.has(Lab.virtualAddress, alpha) }
         }
         try pair.waitUntilSettled(master: alpha)
-        #expect(pair.group(on: alpha)?.safety == "available")
+        #expect(pair.group(on: alpha)?.safety == .available)
 
         let outage = try client.stop().longestOutage
         let answers = try watch.stop()

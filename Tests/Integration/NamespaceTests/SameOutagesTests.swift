@@ -42,11 +42,11 @@ struct SameOutagesTests {
       let start: Timestamp = .now
       try Files.write("", to: alpha.directory + "/broken")
       let failed: AvailabilityReport.Outage = try outages(1, of: pair, since: start)[0]
-      #expect(failed.seconds > 0.5 && failed.origin == "software" && failed.cause.hasPrefix("probe app fails on alpha"))
+      #expect(failed.seconds > 0.5 && failed.origin == .software && failed.cause.hasPrefix("probe app fails on alpha"))
 
       unlink(alpha.directory + "/broken")
       let failback: AvailabilityReport.Outage = try outages(2, of: pair, since: start)[1]
-      #expect(failback.planned && failback.origin == "software")
+      #expect(failback.planned && failback.origin == .software)
 
       try pair.waitUntilSettled(master: alpha)
       try pair.end(alpha, by: SIGKILL)

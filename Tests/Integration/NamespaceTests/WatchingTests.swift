@@ -51,7 +51,7 @@ extension BatonTests {
         }
         let inward = try listen("127.0.0.1", pair.alpha)
         try pair.wait(for: "the socket to be seen") {
-          pair.group(on: pair.alpha)?.probes.first?.lastOutcome?.contains("only on 127.0.0.1") == true
+          pair.group(on: pair.alpha)?.probes.first?.lastOutcome?.rawValue.contains("only on 127.0.0.1") == true
         }
         try pair.wait(for: "beta's first result") { pair.group(on: pair.beta)?.probes.first?.lastOutcome != nil }
         #expect(pair.hosts.allSatisfy { pair.group(on: $0)?.state == .fault && !pair.has(Lab.virtualAddress, $0) })

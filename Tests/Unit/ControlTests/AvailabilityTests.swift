@@ -59,7 +59,7 @@ struct AvailabilityReportTests {
   @Test func `two journals know more than one`() throws {
     #expect(try report([alpha]).unknownSeconds == 55)
     let both = try report([alpha, beta], target: 99)
-    #expect(both.unknownSeconds == 0 && both.outages.map(\.seconds) == [0.2] && both.outages[0].origin == "hardware")
+    #expect(both.unknownSeconds == 0 && both.outages.map(\.seconds) == [0.2] && both.outages[0].origin == .hardware)
     #expect(both.budgetSeconds == 9.8)
   }
 
@@ -176,14 +176,20 @@ struct AvailabilityReportTests {
   @Test func `a failback in a journal of 0.1.0 is automatic`() throws {
     let fields: [String: String] = ["from": "master", "to": "backup", "origin": "unknown", "planned": "true"]
     #expect(
-      try report([[alpha[0], record("transition", fields, ago: .seconds(9))]]).outages.map(\.origin) == ["software"]
+      try report([[alpha[0], record("transition", fields, ago: .seconds(9))]]).outages.map(\.origin.rawValue) == [
+        "software"
+      ]
     )
   }
 
   @Test(arguments: [("a higher-ranked node returned", "software"), ("asked by the operator", "people")])
   func `an old journal blames the operator only for a manual handover`(cause: String, origin: String) throws {
     let fields = ["from": "master", "origin": "people", "planned": "true", "reason": "handed over to beta: \(cause)"]
-    #expect(try report([[alpha[0], record("transition", fields, ago: .seconds(9))]]).outages.map(\.origin) == [origin])
+    #expect(
+      try report([[alpha[0], record("transition", fields, ago: .seconds(9))]]).outages.map(\.origin.rawValue) == [
+        origin
+      ]
+    )
   }
 
   @Test func `a history begins when the group is added, after a restart or a removal`() throws {

@@ -98,7 +98,7 @@ import Testing
   @Test(arguments: ["fail", "keep", nil] as [String?], [true, false])
   func `keeping a full service is suggested where it would help`(setting: String?, isFull: Bool) {
     let status = pair { web in
-      web.probes[0].whenFull = setting
+      web.probes[0].whenFull = setting.map { ProbeReport.WhenFull(rawValue: $0) }
       web.probes[0].full = isFull
     }
     let helps = isFull && setting == "fail"

@@ -11,7 +11,7 @@ import Testing
   private func failing(consequence: String) -> StatusReport {
     var status = Samples.status
     status.groups = [Samples.web]
-    status.groups[0].probes[0].consequence = consequence
+    status.groups[0].probes[0].consequence = .init(rawValue: consequence)
     for index in 0..<2 {
       status.groups[0].nodes[index].probes = [PeerProbeReport(name: "http", outcome: "timeout")]
       status.groups[0].nodes[index].eligible = consequence != "ineligible"

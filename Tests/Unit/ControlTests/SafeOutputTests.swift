@@ -37,6 +37,16 @@ struct SafeOutputTests {
     #expect(status.withoutArguments.groups[0].probes[0].target == "GET http://[::1]:80/a")
   }
 
+  @Test func `an unknown kind of probe keeps its name and loses its target`() throws {
+    var status = Samples.status
+    status.groups[0].probes[0].kind = "ldap"
+    status.groups[0].probes[0].target = "admin:hunter2@localhost"
+    let line = try Response.status(status).encoded()
+    let probe = try Response(line: Array(line.dropLast())).withoutArguments.statusReport().groups[0].probes[0]
+    #expect(probe.kind.rawValue == "ldap")
+    #expect(probe.target.isEmpty)
+  }
+
   private func bundled(_ keys: String) -> String? {
     let file = """
       x-word: &word hunter2

@@ -20,10 +20,12 @@ import Testing
     web.virtualAddresses.removeLast()
     web.nodes.removeLast()
     var probe = web.probes[0]
-    (probe.name, probe.kind, probe.consequence) = ("chk", kind, consequence)
+    probe.name = "chk"
+    probe.kind = .init(rawValue: kind)
+    probe.consequence = .init(rawValue: consequence)
     web.probes = (besidePassingProbe ? web.probes : []) + [probe]
     for (index, outcome) in outcomes.enumerated() {
-      web.nodes[index].probes.append(PeerProbeReport(name: "chk", outcome: outcome))
+      web.nodes[index].probes.append(PeerProbeReport(name: "chk", outcome: .init(rawValue: outcome)))
     }
     status.groups = [web]
     return status

@@ -158,7 +158,7 @@ struct DrillSafetyTests {
     ("tcp: '127.0.0.1:3306'", ["ping"]),
   ])
   func asksOnlyHarmlessQuestions(probe: String, kinds: [String]) throws {
-    #expect(try FakeSite(probe: probe).run().steps.first?.measurements.map(\.kind) == kinds)
+    #expect(try FakeSite(probe: probe).run().steps.first?.measurements.map(\.kind.rawValue) == kinds)
   }
 
   @Test func planNamesAllThatIsAffected() throws {

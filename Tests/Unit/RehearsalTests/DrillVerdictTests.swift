@@ -144,7 +144,7 @@ struct DrillVerdictTests {
       began: .now,
       ended: .now
     )
-    step.measurements = ["ping", "tcp", "http"].map {
+    step.measurements = DrillReport.Measurement.Kind.allCases.map {
       .init(group: name, kind: $0, address: "", port: nil, outageMilliseconds: 59_900, recovered: false)
     }
     (step.successors, step.connections) = ([name, "beta"], .init(kept: 10, told: 11, hung: 12))

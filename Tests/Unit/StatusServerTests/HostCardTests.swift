@@ -21,7 +21,7 @@ struct HostCardTests {
   @Test func `a faulted node is red and says why`() {
     let text: String = beta { status in
       status.groups[0].nodes[1].state = .fault
-      status.groups[0].nodes[1].probes[0].outcome = "timeout"
+      status.groups[0].nodes[1].probes[0].outcome = .init(rawValue: "timeout")
     }
     #expect(text.contains("class=\"host bad\"") && text.contains("✗ http: timeout") && !text.contains("standby"))
   }
@@ -30,12 +30,12 @@ struct HostCardTests {
     var status = Sample.status()
     var probe = ProbeReport(
       name: "http",
-      kind: "http",
+      kind: .http,
       target: "",
       verdict: .passing,
-      lastOutcome: "connection reset",
+      lastOutcome: ProbeReport.Outcome(rawValue: "connection reset"),
       latencyMicroseconds: nil,
-      consequence: "ineligible",
+      consequence: .ineligible,
       since: nil
     )
     probe.full = true
@@ -75,7 +75,7 @@ struct HostCardTests {
   @Test func `of many probes only those that fail are named`() {
     let text: String = beta { status in
       status.groups = (1...50).map { Sample.group("web\($0)") }
-      status.groups[9].nodes[1].probes[0].outcome = "timeout"
+      status.groups[9].nodes[1].probes[0].outcome = .init(rawValue: "timeout")
     }
     #expect(text.contains("✗ web10/http: timeout") && text.contains("✓ 49 probes"))
   }

@@ -85,7 +85,7 @@ struct PageTests {
     status.groups[0].reason = attack
     status.groups[0].warnings = [attack]
     status.groups[0].nodes[1].node = attack
-    status.groups[0].nodes[1].probes = [PeerProbeReport(name: attack, outcome: attack)]
+    status.groups[0].nodes[1].probes = [PeerProbeReport(name: attack, outcome: .init(rawValue: attack))]
     var view = Sample.view(status)
     view.history = [Sample.event(1, attack)]
     view.changes = [MasterChange(group: attack, from: attack, to: attack, time: Sample.time, cause: attack)]

@@ -41,7 +41,7 @@ enum Sample {
       eligible: true,
       lacking: 0,
       term: 12,
-      probes: [PeerProbeReport(name: "http", outcome: "passed")]
+      probes: [PeerProbeReport(name: "http", outcome: .passed)]
     )
   }
 
@@ -60,7 +60,7 @@ enum Sample {
       reason: "alpha ranks first among the live nodes",
       since: Timestamp(milliseconds: time.milliseconds - 182_000),
       preempt: true,
-      safety: "available",
+      safety: .available,
       nodes: [member("alpha", .master, 200), member("beta", .backup, 100)],
       probes: []
     )

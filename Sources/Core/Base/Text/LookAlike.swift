@@ -17,6 +17,14 @@ package struct LookAlike: Hashable, Sendable, CustomStringConvertible {
     replacement = known.replacement
   }
 
+  /// Whether it is a form that Chinese and Japanese text uses.
+  package var isFullWidth: Bool {
+    switch scalar.value {
+    case 0x3000, 0x3002, 0xff01...0xff5e: true
+    default: false
+    }
+  }
+
   /// The first one in a text.
   package static func first(in text: some StringProtocol) -> LookAlike? {
     for scalar in text.unicodeScalars {

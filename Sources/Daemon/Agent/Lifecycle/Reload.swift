@@ -13,7 +13,7 @@ struct LoadedConfiguration: Sendable {
   var configuration: NodeConfiguration
   let keys: KeyRing
   /// The path of the configuration file.
-  var path: String = ""
+  var path = ""
   /// The raw keys from the key file, kept to detect whether that file has changed.
   var secrets: [SharedKey] = []
   /// Nil where actions are off.
@@ -89,7 +89,8 @@ struct LoadedConfiguration: Sendable {
   /// Returns the path of a file that differs from the running configuration, or nil. Comments and layout are ignored.
   func changedFile(from running: LoadedConfiguration) -> String? {
     var own: NodeConfiguration = configuration
-    (own.warnings, own.places) = (running.configuration.warnings, running.configuration.places)
+    own.warnings = running.configuration.warnings
+    own.places = running.configuration.places
     if own != running.configuration { return path }
     if actionToken != running.actionToken { return configuration.actionTokenFile }
     if let file: String = passwords.changedFile(from: running.passwords) { return file }
@@ -104,7 +105,7 @@ struct LoadedConfiguration: Sendable {
     if passwords.changedFile(from: running.passwords) != nil { changes.append("changed a BGP password") }
     changes += configuration.changes(from: running.configuration)
     if changes.isEmpty, changedFile(from: running) != nil { return ["changed the order, or another node's settings"] }
-    let limit: Int = 12
+    let limit = 12
     return changes.count > limit ? changes.prefix(limit) + ["and \(changes.count - limit) more"] : changes
   }
 
@@ -116,7 +117,8 @@ struct LoadedConfiguration: Sendable {
   /// Returns the added and removed nodes if a cluster with quorum changes more than one at once; otherwise empty. Until
   /// all hosts have reloaded, an old and a new majority might be disjoint, and each elect a master.
   func votersChangedAtOnce(from running: NodeConfiguration) -> [String] {
-    let (old, new) = (running.settings, configuration.settings)
+    let old = running.settings
+    let new = configuration.settings
     guard old.hasQuorum, new.hasQuorum else { return [] }
     let changed = Set(old.nodes.map(\.name)).symmetricDifference(new.nodes.map(\.name)).sorted()
     return changed.count > 1 ? changed : []
@@ -127,7 +129,8 @@ struct LoadedConfiguration: Sendable {
   ///
   /// - Parameter heard: The other nodes, by their names.
   func votersBehind(_ running: NodeConfiguration, _ heard: [String: HeardNode]) -> [String] {
-    let (old, new) = (running.settings, configuration.settings)
+    let old = running.settings
+    let new = configuration.settings
     let names = Set(old.nodes.map(\.name)).intersection(new.nodes.map(\.name)).subtracting([old.node.name])
     guard old.hasQuorum, new.hasQuorum, Set(old.nodes.map(\.name)) != Set(new.nodes.map(\.name)) else { return [] }
     let known = [old.fingerprint, new.fingerprint]
@@ -143,7 +146,8 @@ struct LoadedConfiguration: Sendable {
 
   /// Whether the live nodes form a majority under the running configuration, but would not under this one.
   func losesMajority(of running: NodeConfiguration, _ heard: [String: HeardNode]) -> Bool {
-    let (old, new) = (running.settings, configuration.settings)
+    let old = running.settings
+    let new = configuration.settings
     guard old.hasQuorum, new.hasQuorum, old.arbiter == nil, new.arbiter == nil else { return false }
     let alive = { (settings: ClusterSettings) in
       settings.nodes.count { $0.name == settings.node.name || heard[$0.name]?.isAlive == true }
@@ -192,9 +196,7 @@ struct LoadedConfiguration: Sendable {
 
   /// Returns a refusal if restarting with this configuration would cut this node off from its live peers.
   private func partition(from running: NodeConfiguration, _ heard: [String: HeardNode]) -> String? {
-    let changes: [String] = changesThatNeedRestart(from: running).filter(
-      ["cluster", "node", "heartbeat port"].contains
-    )
+    let changes: [String] = ConfigurationChange(from: running, to: configuration).cuttingOffPeers
     let alive: [String] = heard.filter(\.value.isAlive).keys.sorted()
     guard !changes.isEmpty, !alive.isEmpty else { return nil }
     return

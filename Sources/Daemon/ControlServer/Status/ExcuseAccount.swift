@@ -24,7 +24,9 @@ struct ExcuseAccount {
     if let own = group.health.probes.first(where: { $0.specification.name == probe.name }) {
       let specification: ProbeSpecification = own.specification
       let allowsKeep: Bool = specification.kind.fullnessEndpoint != nil && specification.peers != .either
-      if allowsKeep, !group.settings.virtualAddresses.isEmpty { probe.whenFull = specification.whenFull.rawValue }
+      if allowsKeep, !group.settings.virtualAddresses.isEmpty {
+        probe.whenFull = ProbeReport.WhenFull(rawValue: specification.whenFull.rawValue)
+      }
       // The attempts after an excused one count, but the verdict still comes later than `baton check` says.
       if own.judgement.hasExcusedStall, own.state == .passing { probe.excuse = ExcuseReport(.stall) }
     }
@@ -35,7 +37,7 @@ struct ExcuseAccount {
     probe.excuse = ExcuseReport(Self.cause(of: excuse), until: excuse.until.map(snapshot.wallClock))
     // The election has counted a pass in place of this answer.
     if excuse.cause == .fullDatabase {
-      probe.lastOutcome = "too many connections"
+      probe.lastOutcome = ProbeReport.Outcome(rawValue: "too many connections")
       probe.latencyMicroseconds = nil
     }
     return probe

@@ -32,7 +32,7 @@ extension Snapshot {
       reason: group.reason.marking(missing: missingInterfaces).inRetrospect,
       since: wallClock(group.since),
       preempt: group.settings.preempt,
-      safety: group.settings.vrrp == nil ? group.settings.safety.rawValue : "vrrp",
+      safety: group.settings.vrrp == nil ? GroupReport.Safety(rawValue: group.settings.safety.rawValue) : .vrrp,
       votes: group.votes.map(self.report(votes:)),
       nodes: accounts.indices.compactMap { index in
         self.report(node: index, in: group).map { accounts[index].completing($0, in: group, ranking: ranking) }
@@ -198,7 +198,8 @@ extension Snapshot {
           + "and waits until all listed nodes run the same configuration"
       ]
     }
-    let (unaware, silent) = (names(.unaware), names(.silent))
+    let unaware = names(.unaware)
+    let silent = names(.silent)
     if !votes.isInForce {
       let causes =
         (unaware.isEmpty ? [] : [sentence(unaware, "runs", "run") + " a release or a configuration without quorum"])
@@ -215,7 +216,8 @@ extension Snapshot {
     }
     guard !missing.isEmpty else { return [] }
     let words = abstention(of: missing)
-    let (rest, spare) = (count - missing.count, count - missing.count - settings.majority)
+    let rest = count - missing.count
+    let spare = count - missing.count - settings.majority
     if spare < 0 { return ["no majority: \(words); \(rest) of \(count) do"] }
     guard isServed else { return [words] }
     return ["\(words); " + (spare == 0 ? "if one more fails, the VIPs go down" : "\(spare) more may fail")]
@@ -262,7 +264,7 @@ extension Snapshot {
       eligible: record?.isEligible,
       lacking: record.map { max(Int($0.lacking) - Int($0.unrouted), 0) },
       term: record?.term,
-      probes: zip(group.settings.probes, verdicts).map { PeerProbeReport(name: $0.name, outcome: "\($1)") },
+      probes: zip(group.settings.probes, verdicts).map { PeerProbeReport(name: $0.name, outcome: $1.inReport) },
       found: found(of: settings.nodes[index].name, in: group),
       elsewhere: node.disagreements.first { $0.node == index && $0.group == group.settings.name }?.addresses,
       missingAddresses: group.missing[index]?.description,
@@ -295,7 +297,7 @@ extension Snapshot {
   private func found(of node: String, in group: GroupStatus) -> [PeerProbeReport]? {
     let found = group.health.probes.compactMap { probe in
       probe.peers.first { $0.node == node }.map { peer in
-        PeerProbeReport(name: probe.specification.name, outcome: "\(peer.judgement.verdict)")
+        PeerProbeReport(name: probe.specification.name, outcome: peer.judgement.verdict.inReport)
       }
     }
     return found.isEmpty ? nil : found
@@ -308,20 +310,20 @@ extension Snapshot {
     if case .passed(let span)? = judgement.lastOutcome { latency = span.nanoseconds / 1000 }
     return ProbeReport(
       name: specification.name,
-      kind: specification.kind.word,
+      kind: ProbeReport.Kind(rawValue: specification.kind.word),
       target: specification.kind.target,
       verdict: ProbeReport.Verdict(judgement.state),
-      lastOutcome: judgement.lastOutcome.map { "\($0)" },
+      lastOutcome: judgement.lastOutcome?.inReport,
       latencyMicroseconds: latency,
-      consequence: specification.consequence.words,
+      consequence: specification.consequence.inReport,
       since: judgement.state == .unknown ? nil : since,
       heldDownUntil: judgement.heldDown(at: .nanoseconds(node.time.nanoseconds)).map { time + $0 },
       warning: judgement.warning,
       peers: specification.peers.map { rule in
         ProbePeersReport(
-          rule: rule.rawValue,
+          rule: ProbePeersReport.Rule(rawValue: rule.rawValue),
           verdict: ProbeReport.Verdict(probe.state),
-          found: probe.peers.map { ProbePeersReport.Finding(node: $0.node, outcome: "\($0.word)") }
+          found: probe.peers.map { ProbePeersReport.Finding(node: $0.node, outcome: $0.word.inReport) }
         )
       }
     )
@@ -360,12 +362,12 @@ extension ProbeReport.Verdict {
 }
 
 extension ProbeSpecification.Consequence {
-  fileprivate var words: String {
+  fileprivate var inReport: ProbeReport.Consequence {
     switch self {
-    case .ineligible: "ineligible"
-    case .weight(let points): "weight -\(points)"
-    case .judged: "judge"
-    case .ignore: "ignore"
+    case .ineligible: .ineligible
+    case .weight(let points): .weight(points)
+    case .judged: .judge
+    case .ignore: .ignore
     }
   }
 }

@@ -16,7 +16,9 @@ struct HostAccount {
 
   /// - Parameter index: The node's position.
   init(_ index: Int, _ snapshot: Snapshot) {
-    (self.index, self.snapshot, session) = (index, snapshot, snapshot.node.session(with: index))
+    self.index = index
+    self.snapshot = snapshot
+    session = snapshot.node.session(with: index)
   }
 
   private var host: HostRecord? {
@@ -67,16 +69,17 @@ struct HostAccount {
     report.rank = ranking.firstIndex(of: index).map { $0 + 1 }
     // Verdicts have positions and no names.
     if let list = group.records[index]?.probeList, list != group.settings.probeList {
-      report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: "\(ProbeVerdict.unknown)") }
+      report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: .unknown) }
     }
-    report.otherRole = otherRole(in: group)?.rawValue
+    report.otherRole = otherRole(in: group).map { GroupNodeReport.Role(rawValue: $0.rawValue) }
     let superseder: WireID? = group.records[index]?.role?.supersededBy
     report.supersededBy = superseder.flatMap { id in snapshot.settings.nodes.first { WireID(name: $0.name) == id }?.name
     }
     report.noStandbyReason = report.otherRole.map { "its database is a \($0)" } ?? noStandbyReason(in: group)
     report.unrouted = group.settings.delivery.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
     if let record = group.records[index], record.priority > 0, let sessions = record.bgpSessions, sessions.isRanked {
-      (report.establishedSessions, report.missingSessions) = (Int(sessions.established), Int(sessions.missing))
+      report.establishedSessions = Int(sessions.established)
+      report.missingSessions = Int(sessions.missing)
     }
     report.awaitsHandover = group.records[index]?.awaitsOperator
     if let loss = group.records[index]?.drainLoss {
@@ -104,7 +107,7 @@ struct HostAccount {
   func hookWarnings(in group: GroupStatus) -> [String] {
     (failures(in: group)?.hooks ?? []).map { (hook: Hook) in
       let name: String = snapshot.settings.nodes[index].name
-      let failure: String = "hook \(hook.rawValue) failed on \(name)"
+      let failure = "hook \(hook.rawValue) failed on \(name)"
       guard session == nil else { return "\(failure); `baton status` there says how" }
       let run: HookReport.Run? = snapshot.hooks[group.settings.name]?.first { $0.name == hook.rawValue }?.last
       return failure + (run.map { ": \($0.result)" } ?? "")
@@ -124,7 +127,7 @@ struct HostAccount {
 
   private func programFaults(in group: GroupStatus) -> [String] {
     guard session != nil else { return snapshot.programFaults[group.settings.name]?.sorted() ?? [] }
-    let place: String = "on \(snapshot.settings.nodes[index].name); `baton status` there says why"
+    let place = "on \(snapshot.settings.nodes[index].name); `baton status` there says why"
     return switch failures(in: group)?.programs ?? .sound {
     case .sound: []
     case .impaired: ["a hook, check or provider cannot run or is kept in the sandbox \(place)"]

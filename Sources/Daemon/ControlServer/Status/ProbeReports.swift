@@ -1,4 +1,4 @@
-// What the control socket says of probes, made of what the node and the runner know.
+// Builds the probe reports from the node's status and the runner's history.
 
 import Base
 import Control
@@ -33,7 +33,7 @@ extension ProbeHistoryReport {
       attempts: history.attempts,
       failures: history.failures,
       marks: history.marks.map { mark in
-        Mark(outcome: "\(mark.verdict)", microseconds: mark.verdict == .passed ? Int64(mark.microseconds) : nil)
+        Mark(outcome: mark.verdict.inReport, microseconds: mark.verdict == .passed ? Int64(mark.microseconds) : nil)
       }
     )
   }
@@ -44,14 +44,29 @@ extension ProbeTrialReport {
     self.init(
       group: group,
       probe: specification.name,
-      kind: specification.kind.word,
+      kind: ProbeReport.Kind(rawValue: specification.kind.word),
       target: specification.kind.target,
       passed: trial.outcome.isSuccess,
-      outcome: "\(trial.outcome)",
+      outcome: trial.outcome.inReport,
       tookMicroseconds: trial.took.nanoseconds / 1000,
       steps: trial.steps.map { Step(name: $0.name, afterMicroseconds: $0.after.nanoseconds / 1000) }
     )
   }
+}
+
+extension ProbeVerdict {
+  var inReport: ProbeReport.Outcome {
+    switch self {
+    case .passed: .passed
+    case .unknown: .unknown
+    case .wrongRole: .wrongRole
+    default: ProbeReport.Outcome(rawValue: description)
+    }
+  }
+}
+
+extension ProbeOutcome {
+  var inReport: ProbeReport.Outcome { isSuccess ? .passed : ProbeReport.Outcome(rawValue: description) }
 }
 
 extension Snapshot {

@@ -22,12 +22,19 @@ extension ProviderReport {
       case .nowhere?: .nowhere
       case nil: .unknown
       }
-    (holder, seen, moving) = (status.view?.holder, status.seenAt.map(snapshot.wallClock), status.isMoving)
+    holder = status.view?.holder
+    seen = status.seenAt.map(snapshot.wallClock)
+    moving = status.isMoving
     credentials = status.hasGoodCredentials.map { $0 ? .good : .refused } ?? .unknown
-    (checked, running) = (status.checkedAt.map(snapshot.wallClock), status.running?.rawValue)
-    failure = status.failure.map { Fault(action: $0.action.rawValue, kind: $0.kind.rawValue, cause: $0.cause) }
-    (moves, repairs) = (status.counts.moves, status.counts.repairs)
-    (failures, throttled) = (status.counts.failures, status.counts.throttled)
+    checked = status.checkedAt.map(snapshot.wallClock)
+    running = status.running?.rawValue
+    failure = status.failure.map {
+      Fault(action: $0.action.rawValue, kind: .init(rawValue: $0.kind.rawValue), cause: $0.cause)
+    }
+    moves = status.counts.moves
+    repairs = status.counts.repairs
+    failures = status.counts.failures
+    throttled = status.counts.throttled
     lastMoveMilliseconds = status.lastMoveTook.map { $0.nanoseconds / 1_000_000 }
   }
 }

@@ -113,8 +113,8 @@ struct DayMeasurement {
         guard let kind = Self.kind(of: probe.name), kinds.contains(kind) else { continue }
         tallies[kind, default: Tally()].attempts += history.attempts
         tallies[kind, default: Tally()].failures += history.failures
-        for mark in history.marks where mark.outcome != "passed" {
-          tallies[kind, default: Tally()].outcomes.insert(mark.outcome)
+        for mark in history.marks where mark.outcome != .passed {
+          tallies[kind, default: Tally()].outcomes.insert(mark.outcome.rawValue)
         }
       }
     }

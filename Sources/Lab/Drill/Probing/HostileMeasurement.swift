@@ -71,13 +71,13 @@ struct HostileMeasurement {
     findings.append(delay("worst", title, calm.gaps.max() ?? .zero, storm.gaps.max() ?? .zero))
     let unknown = HostileServer.attacks.filter { attack in
       !stand.verdicts.changes(since: began).contains { $0.probe == attack.name && $0.outcome.hasPrefix(attack.outcome) }
-        && !(stand.probes[attack.name]?.lastOutcome?.hasPrefix(attack.outcome) ?? false)
+        && !(stand.probes[attack.name]?.lastOutcome?.rawValue.hasPrefix(attack.outcome) ?? false)
     }
     findings.append(
       Finding(
         subject: "hostile servers found out\(title)",
         measured: "\(HostileServer.attacks.count - unknown.count) of \(HostileServer.attacks.count)"
-          + unknown.map { "; not \($0.name): \(stand.probes[$0.name]?.lastOutcome ?? "–")" }.joined(),
+          + unknown.map { "; not \($0.name): \(stand.probes[$0.name]?.lastOutcome?.rawValue ?? "–")" }.joined(),
         budget: "all",
         passed: unknown.isEmpty
       )

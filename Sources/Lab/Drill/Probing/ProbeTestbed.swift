@@ -77,7 +77,7 @@ struct ProbeTestbed {
     }
     guard isHealthy else {
       let words = probes
-      let said = unhealthy.map { "\($0) (\(words[$0]?.lastOutcome ?? "not asked"))" }.joined(separator: ", ")
+      let said = unhealthy.map { "\($0) (\(words[$0]?.lastOutcome?.rawValue ?? "not asked"))" }.joined(separator: ", ")
       throw cluster.failure("wait for", "the probes to pass", said)
     }
   }

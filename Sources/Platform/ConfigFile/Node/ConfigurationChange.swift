@@ -9,28 +9,41 @@ package struct ConfigurationChange {
   private let wanted: NodeConfiguration
 
   package init(from running: NodeConfiguration, to wanted: NodeConfiguration) {
-    (self.running, self.wanted) = (running, wanted)
+    self.running = running
+    self.wanted = wanted
   }
 
-  /// What differs and cannot be changed while running; empty when all can.
-  package var needingRestart: [String] {
-    let (old, new) = (running.settings, wanted.settings)
-    var changes: [String] = []
-    if old.cluster != new.cluster { changes.append("cluster") }
-    if old.node.name != new.node.name { changes.append("node") }
+  /// The changed settings that a reload cannot apply.
+  package var needingRestart: [String] { restartCauses.map(\.name) }
+
+  /// Those among them after which the peers would no longer hear this node.
+  package var cuttingOffPeers: [String] { restartCauses.filter(\.cutsOffPeers).map(\.name) }
+
+  private struct RestartCause {
+    let name: String
+    var cutsOffPeers = false
+  }
+
+  private var restartCauses: [RestartCause] {
+    let old = running.settings
+    let new = wanted.settings
+    var causes: [RestartCause] = []
+    if old.cluster != new.cluster { causes.append(RestartCause(name: "cluster", cutsOffPeers: true)) }
+    if old.node.name != new.node.name { causes.append(RestartCause(name: "node", cutsOffPeers: true)) }
     if old.node.addresses != new.node.addresses || old.node.boundAddresses != new.node.boundAddresses {
-      changes.append("the addresses of \(old.node.name)")
+      causes.append(RestartCause(name: "the addresses of \(old.node.name)"))
     }
-    if old.port != new.port { changes.append("heartbeat port") }
-    if running.realtime != wanted.realtime { changes.append("realtime") }
-    if old.isGated != new.isGated { changes.append("gate") }
-    if running.controlGroup != wanted.controlGroup { changes.append("control group") }
-    return changes
+    if old.port != new.port { causes.append(RestartCause(name: "heartbeat port", cutsOffPeers: true)) }
+    if running.realtime != wanted.realtime { causes.append(RestartCause(name: "realtime")) }
+    if old.isGated != new.isGated { causes.append(RestartCause(name: "gate")) }
+    if running.controlGroup != wanted.controlGroup { causes.append(RestartCause(name: "control group")) }
+    return causes
   }
 
   /// What changes that an arbiter cannot follow host by host, while a majority is needed; nil when nothing.
   package var ofArbiter: String? {
-    let (old, new) = (running.settings, wanted.settings)
+    let old = running.settings
+    let new = wanted.settings
     guard old.hasQuorum, new.hasQuorum, old.arbiter != nil || new.arbiter != nil else { return nil }
     if old.arbiter?.prefix != new.arbiter?.prefix { return "the arbiter changes" }
     // Its members may be replaced one after the other.

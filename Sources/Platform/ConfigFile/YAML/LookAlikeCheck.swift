@@ -17,7 +17,10 @@ struct LookAlikeCheck {
   /// Warns once for each kind of character.
   func check(_ utf8: [UInt8]) {
     var kinds: [String: (first: Located<LookAlike>, lines: [Int])] = [:]
-    var (offset, start, line, isASCII): (Int, Int, Int, Bool) = (0, 0, 1, true)
+    var offset = 0
+    var start = 0
+    var line = 1
+    var isASCII = true
     while offset <= utf8.count {
       let byte: UInt8 = offset < utf8.count ? utf8[offset] : 0x0a
       if byte > 0x7f { isASCII = false }
@@ -30,7 +33,9 @@ struct LookAlikeCheck {
           diagnostics.suspects[line] = find.character
         }
       }
-      (start, line, isASCII) = (offset, line + 1, true)
+      start = offset
+      line += 1
+      isASCII = true
     }
     for kind in kinds.values { warn(of: kind.first, others: kind.lines.dropFirst()) }
   }
@@ -51,9 +56,10 @@ struct LookAlikeCheck {
   /// The first suspicious character of a line, or else its first look-alike.
   private static func find(in text: String, line: Int) -> Find? {
     var harmless: Find?
-    var (previous, lastVisible): (Unicode.Scalar, Unicode.Scalar) = (" ", ":")
+    var previous: Unicode.Scalar = " "
+    var lastVisible: Unicode.Scalar = ":"
     var quote: Unicode.Scalar?
-    var isEscaped: Bool = false
+    var isEscaped = false
     for (index, scalar) in text.unicodeScalars.enumerated() {
       let isAfterBlank: Bool = previous == " " || previous == "\t"
       let beginsValue: Bool = quote == nil && ":-[{,".unicodeScalars.contains(lastVisible)
@@ -61,7 +67,7 @@ struct LookAlikeCheck {
       if let character = LookAlike(scalar) {
         let isBlank: Bool = ["", " ", "\n"].contains(character.replacement)
         // Full-width punctuation belongs in Chinese or Japanese text, but not after ASCII.
-        let isMisplaced: Bool = quote == nil && previous.isASCII && character.name.hasPrefix("a full-width")
+        let isMisplaced: Bool = quote == nil && previous.isASCII && character.isFullWidth
         let find = Find(
           character: Located(value: character, position: SourcePosition(line: line, column: index + 1)),
           isSuspicious: isBlank || beginsValue || isMisplaced

@@ -2,7 +2,7 @@
 
 extension ProbeReport {
   /// The result of the last attempt, unless it passed. Only an attempt that has passed has a latency.
-  package var lastFailure: String? { latencyMicroseconds == nil ? lastOutcome : nil }
+  package var lastFailure: String? { latencyMicroseconds == nil ? lastOutcome?.rawValue : nil }
 
   /// The word to show in place of `passing` while attempts fail; nil if the verdict needs no such caveat.
   package var caveat: String? {
@@ -38,7 +38,10 @@ extension GroupReport {
     guard member.node == node else { return member.probes }
     return member.probes.map { result in
       let caveat: String? = probes.first { $0.name == result.name }?.caveat
-      return PeerProbeReport(name: result.name, outcome: caveat ?? result.outcome)
+      return PeerProbeReport(
+        name: result.name,
+        outcome: caveat.map(ProbeReport.Outcome.init(rawValue:)) ?? result.outcome
+      )
     }
   }
 
@@ -46,10 +49,10 @@ extension GroupReport {
   func excuseFindings(on node: String) -> [Finding] {
     var list: [Finding] = []
     for member in nodes where member.full == true {
-      let text: String = "the service on \(member.node) is full and turns new clients away; raise its connection limit"
+      let text = "the service on \(member.node) is full and turns new clients away; raise its connection limit"
       list.add(.warning, text, labels: [member.node: "service is full"])
     }
-    for probe in probes where probe.consequence != "ignore" { list.add(.warning, probe.excuseText(on: node)) }
+    for probe in probes where probe.consequence != .ignore { list.add(.warning, probe.excuseText(on: node)) }
     if probes.contains(where: { $0.excuse?.cause == .shared }) {
       let standbys: [String] = nodes.filter { $0.standsByUnhealthy == true }.map(\.node)
       let text: String =
@@ -59,7 +62,7 @@ extension GroupReport {
       list.add(standbys.isEmpty ? .warning : .notice, text)
     }
     for member in nodes where member.node != node && member.excusesFailure == true {
-      let text: String = "a probe fails on \(member.node), which is excused; `baton status` there says why"
+      let text = "a probe fails on \(member.node), which is excused; `baton status` there says why"
       list.add(.warning, text, labels: [member.node: "a failure is excused"])
     }
     for pattern in failurePatterns ?? [] {
@@ -76,9 +79,9 @@ extension GroupReport {
     let followers: [String] = (failurePatterns ?? []).map(\.probe)
     let failing: [String] = nodes.filter { $0.full == true }.compactMap { serviceFailure(on: $0)?.name }
     let suspects = Set<String>(followers + failing)
-    return probes.filter { $0.whenFull == "fail" && $0.consequence != "ignore" }.compactMap { probe in
+    return probes.filter { $0.whenFull == .fail && $0.consequence != .ignore }.compactMap { probe in
       guard probe.full == true || suspects.contains(probe.name) else { return nil }
-      let text: String = "with `when-full: keep` on probe \(probe.name), a full service keeps its VIPs and its clients"
+      let text = "with `when-full: keep` on probe \(probe.name), a full service keeps its VIPs and its clients"
       return Finding(severity: .notice, text: text)
     }
   }

@@ -28,7 +28,7 @@ extension GroupReport {
     let said: [String] = list.map(\.text)
     for warning in warnings + (votes?.gaps ?? []) where !said.contains(warning) { list.add(.warning, warning) }
     if state == .fault, otherRole(of: node) == nil {
-      let failing: [ProbeReport] = probes.filter { $0.verdict == .failing && $0.consequence == "ineligible" }
+      let failing: [ProbeReport] = probes.filter { $0.verdict == .failing && $0.consequence == .ineligible }
       let probe: ProbeReport? = failing.first { $0.excuse?.cause != .shared } ?? failing.first
       let cause: String? = probe.map { "probe \($0.name) fails\($0.lastFailure.map { ": \($0)" } ?? "")" }
       list.add(.warning, "\(node) is in fault state: \(cause ?? reason)", isFault: true)
@@ -38,7 +38,7 @@ extension GroupReport {
     return list.merged
   }
 
-  private static let sameFile: String = "use the same configuration on all nodes"
+  private static let sameFile = "use the same configuration on all nodes"
 
   private func memberFindings(_ member: GroupNodeReport, isHere: Bool) -> [Finding] {
     let node: String = member.node
@@ -55,7 +55,7 @@ extension GroupReport {
     }
     if member.providerFails == true, !isHere {
       if member.awaitsCloud == true { list.add(.bad, "the cloud is not known to point at master \(node)") }
-      let text: String = "the provider fails on \(node); `baton status` there says how"
+      let text = "the provider fails on \(node); `baton status` there says how"
       list.add(.warning, text, labels: [node: "provider fails"])
     }
     if isAnycast, member.state == .fault, !isHere {
@@ -64,7 +64,7 @@ extension GroupReport {
     list.add(.warning, member.elsewhere.map { "\(node) has \($0) in a different group: \(Self.sameFile)" })
     guard let master = electedMaster else { return list }
     if let missing = member.missingAddresses {
-      let effect: String = "no planned move goes there, and a failover loses VIPs"
+      let effect = "no planned move goes there, and a failover loses VIPs"
       list.add(.warning, "the configuration of \(node) lacks \(missing): \(effect)")
     }
     // The master names these VIPs in its own warnings, and a silent link has its own finding.
@@ -87,7 +87,7 @@ extension GroupReport {
     }
     let unserved: String = abridged(virtualAddresses.filter { $0.unserved == true }.map(\.address), to: 4)
     if let master = electedMaster, !unserved.isEmpty {
-      let text: String = "nobody serves \(unserved), which the configuration of master \(master) lacks"
+      let text = "nobody serves \(unserved), which the configuration of master \(master) lacks"
       list.add(.warning, "\(text): \(Self.sameFile)")
     }
     return list
@@ -122,7 +122,7 @@ extension GroupReport {
     case .here, .unknown: break
     }
     let failure: String? = provider.failure.map {
-      "provider \($0.action) \($0.kind == "throttled" ? "is throttled" : "fails") on \(node): \($0.cause)"
+      "provider \($0.action) \($0.kind == .throttled ? "is throttled" : "fails") on \(node): \($0.cause)"
     }
     list.add(.warning, failure, labels: [node: "provider fails"])
     return list

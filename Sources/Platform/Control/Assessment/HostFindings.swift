@@ -21,7 +21,7 @@ extension StatusReport {
     for session in bgp?.sessions ?? [] where bgp?.problem == nil {
       list.add(.warning, session.trouble.map { "BGP session with \(session.title) is down: \($0)" })
       if session.awaitsReset == true {
-        let wait: String = "keeps its former settings until the other sessions are up, or their peers are removed"
+        let wait = "keeps its former settings until the other sessions are up, or their peers are removed"
         list.add(.warning, "BGP session with \(session.title) \(wait)")
       }
       for cause in session.withheld where session.isUp {
@@ -68,7 +68,7 @@ extension StatusReport {
       list.add(.warning, problem.map { "path \(path.index) to \(name): \($0)" }, isFault: path.problem != nil)
     }
     if peer.configurationMatches == false, !knowsOlderFile(beside: peer) {
-      let text: String = "the configuration of \(name) differs from this node's"
+      let text = "the configuration of \(name) differs from this node's"
       list.add(.warning, text, labels: [name: "runs another configuration"])
     }
     if peer.hearsUs == false {
@@ -79,7 +79,7 @@ extension StatusReport {
       list.add(isNeeded ? .exposed : .warning, text, labels: [name: "does not hear \(node)"])
     }
     if peer.fileRefused == true {
-      let text: String = "\(name) has refused its configuration file; `baton status` there says why"
+      let text = "\(name) has refused its configuration file; `baton status` there says why"
       list.add(.warning, text, labels: [name: "refused its file on disk"])
     }
     for id in peer.conflictingKeyIDs ?? [] {
@@ -143,7 +143,7 @@ extension StatusReport {
   private func longerTimeout(ofMaster peer: NodeReport) -> String? {
     guard let timeout, let announced = peer.timeoutMilliseconds, announced > timeout.shortestMilliseconds,
       peer.state == .alive, !isOfWitness,
-      groups.contains(where: { $0.electedMaster == peer.name && $0.safety != "vrrp" })
+      groups.contains(where: { $0.electedMaster == peer.name && $0.safety != .vrrp })
     else { return nil }
     return "master \(peer.name) has a timeout of \(Duration.milliseconds(announced).readable), "
       + "so a failover takes that long if it falls silent"

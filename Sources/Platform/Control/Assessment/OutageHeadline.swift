@@ -28,7 +28,7 @@ package struct OutageHeadline {
       let failures: [String] = live.filter { $0.state == .master }.compactMap { member in
         let isNamed: Bool =
           group.serviceFailure(on: member).map {
-            "\(start ?? ""):".contains("probe \($0.name) fails on \(member.node):")
+            OutageCause.mentionsFailure(of: $0.name, on: member.node, in: start ?? "")
           } == true
         return isNamed ? nil : group.serviceFailureText(on: member)
       }
@@ -40,7 +40,7 @@ package struct OutageHeadline {
   }
 
   /// The most groups that are named.
-  private static let limit: Int = 3
+  private static let limit = 3
 
   private let now: Timestamp
   private let down: [Entry]
@@ -81,7 +81,8 @@ package struct OutageHeadline {
 
   /// The findings without those that repeat the headline, or forecast what has already happened.
   package func remaining(_ findings: [Finding]) -> [Finding] {
-    let (names, repeated) = (groups, Set(down.map(\.group.servedText)))
+    let names = groups
+    let repeated = Set(down.map(\.group.servedText))
     let stated = Set(causes.flatMap { $0.text.split(separator: "; ").map(String.init) })
     return findings.compactMap { finding in
       guard finding.isForecast || repeated.contains(finding.text) || stated.contains(finding.text) else {

@@ -5,7 +5,7 @@ extension GroupReport {
   func readinessFindings(on node: String) -> [Finding] {
     var list: [Finding] = []
     for member in nodes where member.state == .master {
-      let isPostponed: Bool = rideThrough?.hooksWait == true && !probes.contains(where: \.asksService)
+      let isPostponed: Bool = rideThrough?.hooksWait == true && !probes.contains(where: \.kind.asksService)
       if member.awaitsHook == true || isPostponed {
         list.add(.warning, "the hooks on \(member.node) have not finished, and no probe shows that its service is up")
       }
@@ -13,7 +13,7 @@ extension GroupReport {
       if member.awaitsCloud == true, member.providerFails != true {
         list.add(.warning, "the cloud has not yet confirmed that it sends clients to \(member.node)")
       }
-      for probe in probes where probe.consequence.hasPrefix("weight") {
+      for probe in probes where probe.consequence.isWeight {
         list.add(.warning, pathFailure(of: probe, on: member, seenFrom: node))
       }
     }
@@ -23,13 +23,13 @@ extension GroupReport {
   /// A failure on the way to a master, whose `weight` has not moved the group.
   private func pathFailure(of probe: ProbeReport, on member: GroupNodeReport, seenFrom node: String) -> String? {
     let fails = { (results: [PeerProbeReport]) -> Bool in
-      results.contains { $0.name == probe.name && !["passed", "unknown"].contains($0.outcome) }
+      results.contains { $0.name == probe.name && $0.outcome.isFailure }
     }
     if fails(member.probes) {
-      guard ["gateway", "interface"].contains(probe.kind) else { return nil }
+      guard probe.kind == .gateway || probe.kind == .interface else { return nil }
       return "probe \(probe.name) fails on master \(member.node), so clients may not reach it"
     }
-    guard let peers = probe.peers, peers.rule == "either" else { return nil }
+    guard let peers = probe.peers, peers.rule == .either else { return nil }
     let isUnreached: Bool = member.node == node ? peers.verdict == .failing : fails(member.found ?? [])
     return isUnreached ? "probe \(probe.name) fails from another node to master \(member.node)" : nil
   }

@@ -1,28 +1,26 @@
 // Which probes speak for the service, and on which nodes they fail. A `weight` leaves such a node eligible, so its
-// state does not show that clients would get no answer there. The result is only worded: it decides no stop or move.
+// state does not show that clients would get no answer there. The result is only displayed: it decides no stop or move.
 
 extension ProbeReport {
-  /// The other kinds watch the host.
-  var asksService: Bool { !["interface", "gateway", "file", "disk"].contains(kind) }
-
   /// Whether it may stand for something else: a script with a weight is often an operator's preference flag.
-  fileprivate var isSecondary: Bool { consequence == "ignore" || kind == "exec" && consequence.hasPrefix("weight") }
+  fileprivate var isSecondary: Bool { consequence == .ignore || kind == .exec && consequence.isWeight }
 }
 
 extension GroupReport {
   /// The first probe that says that the service fails on a live node.
   func serviceFailure(on member: GroupNodeReport) -> PeerProbeReport? {
     guard member.state != nil else { return nil }
-    let results: [(probe: ProbeReport, result: PeerProbeReport)] = probes.filter(\.asksService).compactMap { probe in
+    let results: [(probe: ProbeReport, result: PeerProbeReport)] = probes.filter(\.kind.asksService).compactMap {
+      probe in
       member.probes.first { $0.name == probe.name }.map { (probe, $0) }
     }
-    let isVouchedFor: Bool = results.contains { !$0.probe.isSecondary && $0.result.outcome == "passed" }
+    let isVouchedFor: Bool = results.contains { !$0.probe.isSecondary && $0.result.outcome == .passed }
     return results.first { (probe: ProbeReport, result: PeerProbeReport) -> Bool in
-      if ["passed", "unknown"].contains(result.outcome) { return false }
+      guard result.outcome.isFailure else { return false }
       // A standby's database is expected to be a replica.
-      if result.outcome == "wrong role", member.state != .master { return false }
-      // The election has weighed these already, with `require` and the word of the peers.
-      if ["ineligible", "judge"].contains(probe.consequence) {
+      if result.outcome == .wrongRole, member.state != .master { return false }
+      // The election has weighed these already, with `require` and the peers' results.
+      if probe.consequence == .ineligible || probe.consequence == .judge {
         return member.eligible == false && member.awaitsHandover != true
       }
       return !(probe.isSecondary && isVouchedFor)

@@ -11,7 +11,7 @@ extension GroupReport {
   package func member(_ node: String) -> GroupNodeReport? { nodes.first { $0.node == node } }
 
   /// The role of a node's database, where only that puts the node in the state `fault`, which is then no problem.
-  package func otherRole(of node: String) -> String? { member(node)?.otherRole }
+  package func otherRole(of node: String) -> String? { member(node)?.otherRole?.rawValue }
 
   /// Whether Baton announces its VIPs by BGP.
   package var usesBGP: Bool { virtualAddresses.first?.announced != nil }
@@ -63,7 +63,7 @@ extension GroupReport {
         return "failback to \(node.node) waits \(wait), since a failure has followed the VIP; \(advice)"
       }
       guard let seconds = node.failbackDampedSeconds else { return nil }
-      let wait: String = "\(seconds) s more, since it has lost \(name) repeatedly"
+      let wait = "\(seconds) s more, since it has lost \(name) repeatedly"
       if isAnycast { return "\(node.node) waits \(wait)" }
       guard wouldFailBack(to: node.node) else { return nil }
       return "failback to \(node.node) waits \(wait); \(handoverAdvice(to: node.node, "moves it now"))"
@@ -74,7 +74,8 @@ extension GroupReport {
   func wouldFailBack(to node: String) -> Bool {
     guard preempt, node != master, let candidate = member(node) else { return false }
     guard let holder = master.flatMap(member) else { return true }
-    let (own, other) = (candidate.effectivePriority ?? candidate.priority, holder.effectivePriority ?? holder.priority)
+    let own = candidate.effectivePriority ?? candidate.priority
+    let other = holder.effectivePriority ?? holder.priority
     return own == other ? candidate.rank ?? 0 < holder.rank ?? .max : own > other
   }
 
@@ -82,7 +83,7 @@ extension GroupReport {
   func handoverAdvice(to node: String, _ effect: String) -> String {
     let standby: GroupNodeReport? = (standbys + manualStandbys).first { $0.node == node }
     if let standby, obstacle(to: standby) == nil {
-      return "\(safety == "vrrp" ? "a handover on the master" : "`baton handover \(name) --to \(node)`") \(effect)"
+      return "\(safety == .vrrp ? "a handover on the master" : "`baton handover \(name) --to \(node)`") \(effect)"
     }
     let reason: String? = standby.flatMap { obstacle(to: $0) } ?? member(node)?.noStandbyReason
     return "\(node) cannot take over now" + (reason.map { ": \($0)" } ?? "")

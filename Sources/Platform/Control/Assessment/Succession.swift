@@ -3,9 +3,6 @@
 import Base
 
 extension GroupNodeReport {
-  /// How many VIPs clients could not reach on this node.
-  fileprivate var unreachable: Int { (lacking ?? 0) + (unrouted ?? 0) }
-
   /// The election's `BGPSessionRecord.isBehind`.
   fileprivate func reachesFewerRouters(than other: GroupNodeReport?) -> Bool {
     guard let other, unreachable == other.unreachable, let missingSessions, let establishedSessions else {
@@ -13,16 +10,9 @@ extension GroupNodeReport {
     }
     return missingSessions > other.missingSessions ?? .max && establishedSessions < other.establishedSessions ?? 0
   }
-
-  /// Daemons before 0.3.0 publish no rank; the other two terms approximate it.
-  fileprivate var order: (Int, Int, Int) { (rank ?? .max, unreachable, -(effectivePriority ?? 0)) }
 }
 
 extension GroupReport {
-  private var backups: [GroupNodeReport] {
-    isAnycast ? [] : nodes.filter { $0.state == .backup && $0.node != master }.sorted { $0.order < $1.order }
-  }
-
   /// The nodes that would take the group over, best first.
   package var standbys: [GroupNodeReport] { backups.filter { $0.eligible == true && $0.lacksPrograms != true } }
 
@@ -32,7 +22,7 @@ extension GroupReport {
   }
 
   /// The nodes that would take the group over once their database is promoted.
-  package var replicas: [GroupNodeReport] { nodes.filter { $0.otherRole == "replica" } }
+  package var replicas: [GroupNodeReport] { nodes.filter { $0.otherRole == .replica } }
 
   enum Takeover { case automatic, oncePromoted, byHandover }
 
@@ -68,27 +58,13 @@ extension GroupReport {
   func cover(for node: String) -> [GroupNodeReport] {
     let others: [GroupNodeReport] = isAnycast ? nodes.filter { $0.state == .master && $0.eligible == true } : standbys
     // A VRRP master cannot choose its successor.
-    return others.prefix(safety == "vrrp" ? 1 : .max).filter {
+    return others.prefix(safety == .vrrp ? 1 : .max).filter {
       $0.node != node && $0.unreachable <= member(node)?.unreachable ?? 0 && handicap(of: $0, beside: node) == nil
     }
   }
 
-  fileprivate mutating func breakTies(by addresses: [String: IPAddress]) {
-    guard nodes.allSatisfy({ $0.rank == nil }),
-      zip(backups, backups.dropFirst()).contains(where: { $0.order == $1.order })
-    else { return }
-    var candidates: [(index: Int, order: (Int, Int, Int, IPAddress))] = []
-    for (index, member) in nodes.enumerated() where member.eligible == true || member.awaitsHandover == true {
-      guard let address = addresses[member.node] else { return }
-      let tier: Int = member.eligible == true ? 1 : 0
-      candidates.append((index, (tier, -member.unreachable, member.effectivePriority ?? 0, address)))
-    }
-    candidates.sort { $0.order > $1.order }
-    for (place, candidate) in candidates.enumerated() { nodes[candidate.index].rank = place + 1 }
-  }
-
   /// VRRP backups are silent, so routers that are no nodes may stand by unseen.
-  var hasUnknownStandbys: Bool { safety == "vrrp" && nodes.count == 1 }
+  var hasUnknownStandbys: Bool { safety == .vrrp && nodes.count == 1 }
 
   /// The master after a failover. A draining node takes the group back even in maintenance, but only while the drain
   /// lasts, so it does not make up for a missing standby.
@@ -113,7 +89,7 @@ extension GroupReport {
       return "if \(reachableServers[0]) fails now, the VIPs go down: no other node serves"
     }
     guard let master else { return nil }
-    let start: String = "if \(master) fails now,"
+    let start = "if \(master) fails now,"
     if let tried = backups.first(where: { $0.eligible == true }) ?? nextMaster, tried.lacksPrograms == true {
       return "\(start) \(tried.node) is tried, but cannot run a hook or provider that the takeover needs"
     }
@@ -141,19 +117,6 @@ extension GroupReport {
 }
 
 extension StatusReport {
-  /// An older daemon's report, with ranks in the groups where the election decides by the nodes' first addresses.
-  var withTiesBroken: StatusReport {
-    var addresses: [String: IPAddress] = [:]
-    for peer in nodes {
-      guard let path = peer.paths.first else { continue }
-      addresses[peer.name] = IPAddress(path.remote)
-      addresses[node] = IPAddress(path.local)
-    }
-    var report: StatusReport = self
-    for index in groups.indices { report.groups[index].breakTies(by: addresses) }
-    return report
-  }
-
   /// What would happen to a group if a node that serves it died now.
   package func forecast(for group: GroupReport) -> String {
     if let problem = group.failoverProblem { return problem }
@@ -172,7 +135,7 @@ extension StatusReport {
     if group.standbys.isEmpty {
       return "if \(master) fails now, the VIPs are down until you run `baton handover \(group.name) --to \(next.node)`"
     }
-    var text: String = "if \(master) fails now, \(next.node) takes over"
+    var text = "if \(master) fails now, \(next.node) takes over"
     if let time = takeoverTime(of: group) { text += " within \(time.readable)" }
     if group.usesBGP { text += ", plus the routers' delay" }
     if group.provider != nil { text += ", plus the cloud's delay" }
@@ -187,7 +150,7 @@ extension StatusReport {
   /// The longest outage if the master died now; nil without a successor. Assumes that heartbeat paths are symmetric.
   package func takeoverTime(of group: GroupReport) -> Duration? {
     // A VRRP backup waits for missed advertisements, whatever the heartbeats say.
-    guard group.safety != "vrrp" else { return nil }
+    guard group.safety != .vrrp else { return nil }
     // A witness is sent fewer heartbeats, so what it sees says nothing about the others.
     guard !group.isOnlyVotedFor, let master = group.master, let next = group.standbys.first?.node else { return nil }
     guard group.standbys.first?.unrouted ?? 0 == 0 else { return nil }

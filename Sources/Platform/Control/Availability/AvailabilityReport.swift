@@ -1,9 +1,22 @@
-// For how much of a time each group was answered for: `baton report`, and the page.
+// The availability of each group, for `baton report` and the status page.
 
 import Base
 
-/// How a group was answered for over a time.
+/// A group's availability during a period.
 package struct AvailabilityReport: Codable, Hashable, Sendable {
+  /// Where an outage came from.
+  package struct Origin: OpenWord {
+    package static let hardware = Self(rawValue: "hardware")
+    package static let software = Self(rawValue: "software")
+    package static let people = Self(rawValue: "people")
+    package static let environment = Self(rawValue: "environment")
+    package static let unknown = Self(rawValue: "unknown")
+
+    package let rawValue: String
+
+    package init(rawValue: String) { self.rawValue = rawValue }
+  }
+
   /// A time in which no node served the group.
   package struct Outage: Codable, Hashable, Sendable {
     package var from: Timestamp
@@ -12,8 +25,7 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     package var seconds: Double
     /// Whether the outage was requested or configured.
     package var planned: Bool
-    /// Where it came from: `hardware`, `software`, `people`, `environment` or `unknown`.
-    package var origin: String
+    package var origin: Origin
     package var cause: String
     /// Whether it was part of a hiccup that was ridden through, so that the old master's connections went on.
     @Nullable package var riddenThrough: Bool? = false
@@ -72,7 +84,7 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
         until: outage.isOpen ? nil : Timestamp(outage.until),
         seconds: outage.length.inSeconds,
         planned: outage.cause.isPlanned,
-        origin: outage.cause.origin.rawValue,
+        origin: Origin(rawValue: outage.cause.origin.rawValue),
         cause: outage.cause.text
       )
     }

@@ -11,7 +11,7 @@ struct WeightedFailures {
   private var periods: [Availability.Outage] = []
 
   private init(of group: GroupReport) {
-    weighted = Set(group.probes.filter { $0.consequence.hasPrefix("weight") }.map(\.name))
+    weighted = Set(group.probes.filter { $0.consequence.isWeight }.map(\.name))
   }
 
   /// Returns the periods by group. An anycast group may have been served by another node.

@@ -25,7 +25,7 @@ extension Response {
 
 extension StatusReport {
   package var withoutArguments: StatusReport {
-    var report: StatusReport = self
+    var report = self
     report.groups = groups.map(\.withoutArguments)
     return report
   }
@@ -33,7 +33,7 @@ extension StatusReport {
 
 extension GroupReport {
   fileprivate var withoutArguments: GroupReport {
-    var report: GroupReport = self
+    var report = self
     report.probes = probes.map(\.withoutArguments)
     report.hooks = hooks?.map { hook in
       var hook: HookReport = hook
@@ -47,10 +47,18 @@ extension GroupReport {
 extension ProbeReport {
   /// A path with a space in it is cut there too: it may be a command line written as one word.
   fileprivate var withoutArguments: ProbeReport {
-    guard kind == "exec" || kind == "http" else { return self }
-    let end: Unicode.Scalar = kind == "exec" ? " " : "?"
-    var report: ProbeReport = self
-    report.target = String(String.UnicodeScalarView(target.unicodeScalars.prefix { $0 != end }))
+    guard !kind.hasPublicArguments else { return self }
+    var report = self
+    switch kind {
+    case .exec: report.target = targetPrefix(before: " ")
+    case .http: report.target = targetPrefix(before: "?")
+    // Nothing says which part of an unknown kind's target is secret.
+    default: report.target = ""
+    }
     return report
+  }
+
+  private func targetPrefix(before end: Unicode.Scalar) -> String {
+    String(String.UnicodeScalarView(target.unicodeScalars.prefix { $0 != end }))
   }
 }

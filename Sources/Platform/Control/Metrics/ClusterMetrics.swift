@@ -62,8 +62,8 @@ extension Metrics {
       labels: ["group", "peer", "probe"]
     ) { stats in
       stats.peerParts.flatMap { group, peer in
-        peer.probes.filter { $0.outcome != "unknown" }.map {
-          .init(group, peer.node, $0.name, value: $0.outcome == "passed")
+        peer.probes.filter { $0.outcome != .unknown }.map {
+          .init(group, peer.node, $0.name, value: $0.outcome == .passed)
         }
       }
     },

@@ -9,7 +9,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
     case backup
     /// Holding the addresses, or about to.
     case master
-    /// Own probes or links forbid to hold them.
+    /// Its probes or links make it ineligible.
     case fault
     /// Voting, and never holding them.
     case witness
@@ -23,6 +23,17 @@ package struct GroupReport: Codable, Hashable, Sendable {
     case anycast
 
     package static var standIn: Mode { .failover }
+  }
+
+  /// The guarantee during a network partition.
+  package struct Safety: OpenWord {
+    package static let available = Self(rawValue: "available")
+    package static let quorum = Self(rawValue: "quorum")
+    package static let vrrp = Self(rawValue: "vrrp")
+
+    package let rawValue: String
+
+    package init(rawValue: String) { self.rawValue = rawValue }
   }
 
   /// The manual handover by which the master has the group.
@@ -55,7 +66,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
   package var preempt: Bool
   /// What is guaranteed when the network splits: with `available` each side may have a master, with `quorum` only one that has a
   /// majority. `vrrp` is like `available`, and anybody on the link may claim to be master.
-  package var safety: String
+  package var safety: Safety
   /// How the voters stand; nil where no master needs them.
   @Nullable package var votes: VoteReport?
   /// What each node says of itself, in the order of the configuration; nodes that take no part are left out.
@@ -106,6 +117,11 @@ package struct GroupReport: Codable, Hashable, Sendable {
   /// The nodes that say they serve it.
   package var servers: [String] { nodes.filter { $0.state == .master }.map(\.node) }
 
+  /// The nodes in the backup state, best first.
+  var backups: [GroupNodeReport] {
+    isAnycast ? [] : nodes.filter { $0.state == .backup && $0.node != master }.sorted { $0.order < $1.order }
+  }
+
   package init(
     name: String,
     state: State,
@@ -117,7 +133,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
     reason: String,
     since: Timestamp,
     preempt: Bool,
-    safety: String,
+    safety: Safety,
     votes: VoteReport? = nil,
     nodes: [GroupNodeReport],
     warnings: [String] = [],
@@ -185,6 +201,16 @@ package struct VirtualAddressReport: Codable, Hashable, Sendable {
 
 /// What one node says of itself in one group.
 package struct GroupNodeReport: Codable, Hashable, Sendable {
+  /// The role of a database.
+  package struct Role: OpenWord {
+    package static let primary = Self(rawValue: "primary")
+    package static let replica = Self(rawValue: "replica")
+
+    package let rawValue: String
+
+    package init(rawValue: String) { self.rawValue = rawValue }
+  }
+
   package var node: String
   /// Its state; nil when it is not heard.
   @Nullable package var state: GroupReport.State?
@@ -240,13 +266,16 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   /// Whether it is fit, and would take the group by `baton handover` alone; nil when it is not heard.
   @Nullable package var awaitsHandover: Bool? = nil
   /// The role of its database, `primary` or `replica`, where only that keeps it from the group; else nil.
-  @Nullable package var otherRole: String? = nil
+  @Nullable package var otherRole: Role? = nil
   /// The node whose database was promoted after this node's; nil when none is known to.
   @Nullable package var supersededBy: String? = nil
   /// Its place in the election order, from 1; nil if it could not hold the group, and from a daemon before 0.3.0.
   @Nullable package var rank: Int? = nil
   /// When the reporting node last knew it as master; nil while it is master, without a record, and with anycast.
   @Nullable package var lastServed: Timestamp? = nil
+
+  /// How many VIPs clients could not reach on this node.
+  var unreachable: Int { (lacking ?? 0) + (unrouted ?? 0) }
 
   package init(
     node: String,
@@ -276,112 +305,5 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
     self.elsewhere = elsewhere
     self.missingAddresses = missingAddresses
     self.failbackHeld = failbackHeld
-  }
-}
-
-/// What a node's heartbeat says of one of its probes.
-package struct PeerProbeReport: Codable, Hashable, Sendable {
-  package var name: String
-  /// The kind of its last outcome: `passed`, `connection refused`, …; `unknown` before the first.
-  package var outcome: String
-
-  package init(name: String, outcome: String) {
-    self.name = name
-    self.outcome = outcome
-  }
-}
-
-/// What other nodes find when they ask the service of the reporting node.
-package struct ProbePeersReport: Codable, Hashable, Sendable {
-  /// What one of them finds.
-  package struct Finding: Codable, Hashable, Sendable {
-    package var node: String
-    /// The kind of its last outcome; `unknown` while it has none or is not in contact.
-    package var outcome: String
-
-    package init(node: String, outcome: String) {
-      self.node = node
-      self.outcome = outcome
-    }
-  }
-
-  /// Whose word counts: `both` or `either`.
-  package var rule: String
-  /// What the probe counts as, with their word.
-  package var verdict: ProbeReport.Verdict
-  package var found: [Finding]
-
-  package init(rule: String, verdict: ProbeReport.Verdict, found: [Finding]) {
-    self.rule = rule
-    self.verdict = verdict
-    self.found = found
-  }
-}
-
-/// One probe of the service on the reporting node.
-package struct ProbeReport: Codable, Hashable, Sendable {
-  /// What the last attempts amount to, after rise and fall.
-  package enum Verdict: String, LenientWord {
-    case passing
-    case failing
-    /// No attempt has finished yet.
-    case unknown
-
-    package static var standIn: Verdict { .unknown }
-  }
-
-  /// The probe's name, unique within the group.
-  package var name: String
-  /// What it asks: `tcp` or `http`.
-  package var kind: String
-  /// Whom it asks, such as `127.0.0.1:80` or `GET http://127.0.0.1:80/health`.
-  package var target: String
-  package var verdict: Verdict
-  /// What the last attempt found, in the words of the journal; nil before the first.
-  @Nullable package var lastOutcome: String?
-  /// How long the last successful attempt took; nil before one.
-  @Nullable package var latencyMicroseconds: Int64?
-  /// What a failing verdict does: `ineligible`, `weight -50` for a priority lower by 50, `judge` where a rule decides,
-  /// or `ignore`.
-  package var consequence: String
-  /// Since when the verdict holds; nil while it is unknown.
-  @Nullable package var since: Timestamp?
-  /// Until when the service, which has flapped, must go on being well to be believed; nil when nothing is held back.
-  @Nullable package var heldDownUntil: Timestamp?
-  /// What is not wrong yet and will be, such as a certificate that ends soon; nil when nothing is.
-  @Nullable package var warning: String?
-  /// What the other nodes find; nil where they do not ask.
-  @Nullable package var peers: ProbePeersReport?
-  /// Why its latest failure does not move the group; nil if no failure is being excused.
-  @Nullable package var excuse: ExcuseReport? = nil
-  /// Its `when-full`; nil where `keep` is not allowed.
-  @Nullable package var whenFull: String? = nil
-  /// Whether the service turns the probe away because it is full; nil from a daemon before 0.5.0.
-  @Nullable package var full: Bool? = nil
-
-  package init(
-    name: String,
-    kind: String,
-    target: String,
-    verdict: Verdict,
-    lastOutcome: String?,
-    latencyMicroseconds: Int64?,
-    consequence: String,
-    since: Timestamp?,
-    heldDownUntil: Timestamp? = nil,
-    warning: String? = nil,
-    peers: ProbePeersReport? = nil
-  ) {
-    self.name = name
-    self.kind = kind
-    self.target = target
-    self.verdict = verdict
-    self.lastOutcome = lastOutcome
-    self.latencyMicroseconds = latencyMicroseconds
-    self.consequence = consequence
-    self.since = since
-    self.heldDownUntil = heldDownUntil
-    self.warning = warning
-    self.peers = peers
   }
 }

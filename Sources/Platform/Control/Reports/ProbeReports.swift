@@ -1,4 +1,4 @@
-// What `probes` and `probe` are answered with: how all probes stand and have stood, and one attempt step by step.
+// The answers to `probes` and `probe`: the state and history of all probes, and one attempt step by step.
 
 /// All probes of the reporting node, and what the other nodes' probes of the same name say.
 package struct ProbesReport: Codable, Hashable, Sendable {
@@ -19,7 +19,7 @@ package struct ProbesOfGroup: Codable, Hashable, Sendable {
   package var name: String
   /// Its probes on the reporting node, in the order of the configuration.
   package var probes: [ProbeReport]
-  /// What was found of late, for each of the probes.
+  /// The recent results of each probe.
   package var histories: [ProbeHistoryReport]
   /// What every node says of its own probes; nodes that are not heard are left out.
   package var nodes: [ProbesOfNode]
@@ -46,16 +46,16 @@ package struct ProbesOfNode: Codable, Hashable, Sendable {
   }
 }
 
-/// What a probe found of late.
+/// A probe's recent results.
 package struct ProbeHistoryReport: Codable, Hashable, Sendable {
   /// One attempt.
   package struct Mark: Codable, Hashable, Sendable {
     /// What it found, in the words of a heartbeat: `passed`, `timeout`, …
-    package var outcome: String
+    package var outcome: ProbeReport.Outcome
     /// How long it took; nil unless it passed.
     @Nullable package var microseconds: Int64?
 
-    package init(outcome: String, microseconds: Int64?) {
+    package init(outcome: ProbeReport.Outcome, microseconds: Int64?) {
       self.outcome = outcome
       self.microseconds = microseconds
     }
@@ -90,21 +90,21 @@ package struct ProbeTrialReport: Codable, Hashable, Sendable {
 
   package var group: String
   package var probe: String
-  package var kind: String
+  package var kind: ProbeReport.Kind
   package var target: String
   package var passed: Bool
   /// What it found, in the words of the journal.
-  package var outcome: String
+  package var outcome: ProbeReport.Outcome
   package var tookMicroseconds: Int64
   package var steps: [Step]
 
   package init(
     group: String,
     probe: String,
-    kind: String,
+    kind: ProbeReport.Kind,
     target: String,
     passed: Bool,
-    outcome: String,
+    outcome: ProbeReport.Outcome,
     tookMicroseconds: Int64,
     steps: [Step]
   ) {

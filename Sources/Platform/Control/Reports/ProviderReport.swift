@@ -17,14 +17,27 @@ package struct ProviderReport: Codable, Hashable, Sendable {
 
   /// A run that gave no result.
   package struct Fault: Codable, Hashable, Sendable {
+    /// Why the run failed.
+    package struct Kind: OpenWord {
+      package static let throttled = Self(rawValue: "throttled")
+      package static let denied = Self(rawValue: "denied")
+      package static let unreachable = Self(rawValue: "unreachable")
+      package static let failed = Self(rawValue: "failed")
+
+      package let rawValue: String
+
+      package init(rawValue: String) { self.rawValue = rawValue }
+    }
+
     /// `locate`, `move` or `check`.
     package var action: String
-    /// `throttled`, `denied`, `unreachable` or `failed`.
-    package var kind: String
+    package var kind: Kind
     package var cause: String
 
-    package init(action: String, kind: String, cause: String) {
-      (self.action, self.kind, self.cause) = (action, kind, cause)
+    package init(action: String, kind: Kind, cause: String) {
+      self.action = action
+      self.kind = kind
+      self.cause = cause
     }
   }
 
@@ -39,7 +52,7 @@ package struct ProviderReport: Codable, Hashable, Sendable {
   /// When that answer came.
   @Nullable package var seen: Timestamp? = nil
   /// Whether a move is under way or waits for its next attempt.
-  package var moving: Bool = false
+  package var moving = false
   package var credentials: Credentials = .unknown
   /// When `check` last passed.
   @Nullable package var checked: Timestamp? = nil
@@ -55,5 +68,8 @@ package struct ProviderReport: Codable, Hashable, Sendable {
   /// How long the last move or repair took, retries included.
   @Nullable package var lastMoveMilliseconds: Int64? = nil
 
-  package init(program: String, addresses: [String]) { (self.program, self.addresses) = (program, addresses) }
+  package init(program: String, addresses: [String]) {
+    self.program = program
+    self.addresses = addresses
+  }
 }

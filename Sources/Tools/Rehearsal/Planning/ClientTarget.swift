@@ -87,11 +87,13 @@ struct ClientTarget: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  var word: String {
+  var word: String { method.rawValue }
+
+  var method: DrillReport.Measurement.Kind {
     switch kind {
-    case .ping: "ping"
-    case .tcp: "tcp"
-    case .http: "http"
+    case .ping: .ping
+    case .tcp: .tcp
+    case .http: .http
     }
   }
 

@@ -5,20 +5,20 @@ import Settings
 
 struct NodeView: Sendable {
   struct Group: Sendable {
-    var isMaster: Bool = false
+    var isMaster = false
     var term: UInt64 = 0
     /// When this node entered its state.
     var since = Timestamp(milliseconds: 0)
     /// The nodes that a planned move may go to, best first.
     var standbys: [String] = []
     var stopObstacle: StopObstacle?
-    var holdsFailback: Bool = false
+    var holdsFailback = false
     /// Whether the master carries a manual handover.
-    var hasManualHandover: Bool = false
+    var hasManualHandover = false
     /// The node that may not preempt after too many crashes.
     var barred: String?
     /// Whether a hook runs, the cloud has yet to follow, or a takeover is provisional.
-    var isBusy: Bool = false
+    var isBusy = false
     /// How long the first standby takes to notice that the master is dead.
     var detectionTime: Duration?
     var connections: Int?
@@ -26,18 +26,18 @@ struct NodeView: Sendable {
     /// A probe with a weight fails without a finding.
     var failingProbes: [String] = []
     /// Whether the last attempt of a probe has failed, whatever its verdict.
-    var hasFailedAttempt: Bool = false
+    var hasFailedAttempt = false
     /// The rest of the time that this node's open connections were promised.
     var drainTime: Duration?
   }
 
   /// By the host's clock.
   var time = Timestamp(milliseconds: 0)
-  var fingerprint: String = ""
+  var fingerprint = ""
   var problems: [String] = []
   var agent: Int?
   var guardian: Int?
-  var addressLifetimeSeconds: Int = 0
+  var addressLifetimeSeconds = 0
   /// The timeout in force; nil before 0.4.0.
   var timeout: Duration?
   var groups: [String: Group] = [:]
@@ -73,7 +73,7 @@ extension NodeView {
         connections: group.connections?.listed,
         hooks: hooks,
         failingProbes: group.probes.filter { $0.verdict == .failing }.map(\.name),
-        hasFailedAttempt: group.probes.contains { $0.consequence != "ignore" && $0.lastOutcome != "passed" },
+        hasFailedAttempt: group.probes.contains { $0.consequence != .ignore && $0.lastOutcome != .passed },
         drainTime: drain.flatMap { $0.connections == 0 ? nil : Duration.milliseconds($0.remainingMilliseconds) }
       )
     }

@@ -126,7 +126,7 @@ struct TrialRunner {
     step.measurements = readings.map {
       DrillReport.Measurement(
         group: $0.target.group,
-        kind: $0.target.word,
+        kind: $0.target.method,
         address: "\($0.target.address)",
         port: $0.target.port,
         outageMilliseconds: $0.outage.roundedMilliseconds,
@@ -134,7 +134,8 @@ struct TrialRunner {
       )
     }
     step.outageMilliseconds = step.measurements.map(\.outageMilliseconds).max() ?? 0
-    (step.successors, step.hooks) = (judge.successors, judge.hooks)
+    step.successors = judge.successors
+    step.hooks = judge.hooks
     step.twoHoldersMilliseconds = judge.twoHolders.roundedMilliseconds
     let states: [NodeView.Group] = trial.groups.compactMap { before?[trial.master, $0] }
     step.forecastSuccessors = states.compactMap(\.standbys.first).uniqued()

@@ -22,7 +22,7 @@ extension DrillReport {
 
   private var passedVerdict: [String] {
     let gap: String = (steps.map(\.outageMilliseconds).max() ?? 0).readableMilliseconds
-    let result: String = "The longest gap was \(gap), measured with \(methods)."
+    let result = "The longest gap was \(gap), measured with \(methods)."
     let gaps: [String] = notMeasured.map { "Not measured: \($0)." }
     let pinged: [String] = onlyPinged + onlyPingedAddresses
     guard !pinged.isEmpty else {
@@ -50,9 +50,9 @@ extension DrillReport {
   /// Such as "pings, HTTP requests and TCP connects to ports 80, 443".
   private var methods: String {
     let all: [Measurement] = steps.flatMap(\.measurements)
-    let ports: [String] = all.filter { $0.kind == "tcp" }.compactMap(\.port).sorted().uniqued().map { "\($0)" }
-    var parts: [String] = all.contains { $0.kind == "ping" } ? ["pings"] : []
-    if all.contains(where: { $0.kind == "http" }) { parts.append("HTTP requests") }
+    let ports: [String] = all.filter { $0.kind == .tcp }.compactMap(\.port).sorted().uniqued().map { "\($0)" }
+    var parts: [String] = all.contains { $0.kind == .ping } ? ["pings"] : []
+    if all.contains(where: { $0.kind == .http }) { parts.append("HTTP requests") }
     if !ports.isEmpty { parts.append("TCP connects to port\(ports.count > 1 ? "s" : "") \(abridged(ports, to: 8))") }
     guard let last = parts.popLast() else { return "no target" }
     return parts.isEmpty ? last : "\(parts.joined(separator: ", ")) and \(last)"

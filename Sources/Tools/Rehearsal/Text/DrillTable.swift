@@ -5,24 +5,32 @@ import Base
 struct DrillTable {
   let steps: [DrillReport.Step]
 
-  static let width: Int = 100
+  static let width = 100
 
   private struct Column {
     let title: String
-    var isTime: Bool = false
+    var isTime = false
+    var isGap = false
+    var legend: String?
     /// The lines of its cell in a step's row.
     let cell: (DrillReport.Step) -> [String]
   }
 
   /// The columns after STEP that have a value in any step.
   private var columns: [Column] {
-    var all: [Column] = ["ping", "tcp", "http"].map { (kind: String) in
-      Column(title: kind.uppercased(), isTime: true) { $0.gap(of: kind) }
+    var all: [Column] = DrillReport.Measurement.Kind.allCases.map { kind in
+      Column(title: kind.rawValue.uppercased(), isTime: true, isGap: true) { $0.gap(of: kind) }
     }
     all += [
-      Column(title: "FORECAST", isTime: true) { $0.forecastMilliseconds.map { [$0.readableMilliseconds] } ?? [] },
+      Column(
+        title: "FORECAST",
+        isTime: true,
+        legend: "the longest gap expected from the heartbeat timeout and the hooks that delay clients"
+      ) { $0.forecastMilliseconds.map { [$0.readableMilliseconds] } ?? [] },
       Column(title: "MOVED TO") { $0.successors.map { TextTable.cut($0, to: 16) } },
-      Column(title: "CONNECTIONS") { $0.connections.fates },
+      Column(title: "CONNECTIONS", legend: "what happened to idle connections that were open before the step") {
+        $0.connections.fates
+      },
       Column(title: "RESULT") { [$0.failure == nil ? "ok" : "FAIL"] },
     ]
     return all.filter { column in steps.contains { !column.cell($0).isEmpty } }
@@ -54,25 +62,19 @@ struct DrillTable {
         }
       }
     }
-    return lines + [""] + legend(for: columns.map(\.title))
+    return lines + [""] + legend(for: columns)
   }
 
-  private func legend(for titles: [String]) -> [String] {
+  private func legend(for columns: [Column]) -> [String] {
     var lines: [String] = []
-    let kinds: [String] = titles.filter(["PING", "TCP", "HTTP"].contains)
+    let kinds: [String] = columns.filter(\.isGap).map(\.title)
     if !kinds.isEmpty {
       let isOpen: Bool = steps.contains { !$0.measurements.allSatisfy(\.recovered) }
       lines.append(
         "\(kinds.joined(separator: ", ")): the longest gap without an answer\(isOpen ? "; > means that it outlasted the step" : "")."
       )
     }
-    if titles.contains("FORECAST") {
-      lines.append("FORECAST: the longest gap expected from the heartbeat timeout and the hooks that delay clients.")
-    }
-    if titles.contains("CONNECTIONS") {
-      lines.append("CONNECTIONS: what happened to idle connections that were open before the step.")
-    }
-    return lines
+    return lines + columns.compactMap { column in column.legend.map { "\(column.title): \($0)." } }
   }
 
   /// Breaks lines between words, and cuts a word that is longer than a line.
@@ -90,7 +92,7 @@ struct DrillTable {
 }
 
 extension DrillReport.Step {
-  fileprivate func gap(of kind: String) -> [String] {
+  fileprivate func gap(of kind: DrillReport.Measurement.Kind) -> [String] {
     let own: [DrillReport.Measurement] = measurements.filter { $0.kind == kind }
     guard let longest = own.map(\.outageMilliseconds).max() else { return [] }
     return [(own.allSatisfy(\.recovered) ? "" : ">") + longest.readableMilliseconds]

@@ -14,7 +14,7 @@ package struct DaemonState: Hashable, Sendable {
     var hasSameConfiguration: Bool
     /// Nil where they are not known.
     var keyIDs: [Int]?
-    var isInMaintenance: Bool = false
+    var isInMaintenance = false
   }
 
   /// A group, as this node sees it.
@@ -31,19 +31,19 @@ package struct DaemonState: Hashable, Sendable {
     var missingOnSuccessor: String?
     /// Those of its VIPs that this host has.
     var present: Set<String> = []
-    var hasQuorum: Bool = false
-    var isAnycast: Bool = false
+    var hasQuorum = false
+    var isAnycast = false
     /// How many of its VIPs this host cannot use.
-    var lacking: Int = 0
+    var lacking = 0
     /// Whether the master carries a manual handover.
-    var hasManualHandover: Bool = false
-    var preempts: Bool = true
+    var hasManualHandover = false
+    var preempts = true
     /// The configured ones, by node.
     var priorities: [String: Int] = [:]
     /// Rises by one with every change of master.
     var term: UInt64 = 0
     /// Whether this node's state has changed so recently that the group may still be moving.
-    var hasJustChanged: Bool = false
+    var hasJustChanged = false
     /// The hooks and probes that fail on this node, as texts.
     var faults: [String] = []
   }
@@ -56,10 +56,10 @@ package struct DaemonState: Hashable, Sendable {
   var peers: [String: Peer]
   var groups: [String: Group]
   /// Whether it says that the file on disk takes a restart.
-  var needsRestart: Bool = false
+  var needsRestart = false
   /// The path of its configuration; nil from 0.1.0, which cannot compare its files either.
   var configurationFile: String?
-  var version: String = "\(Version.current)"
+  var version = "\(Version.current)"
   /// Its BGP sessions, by their peers.
   var sessions: [String: BGPSessionReport] = [:]
   /// The interface of each configured VIP.
@@ -80,12 +80,16 @@ package struct DaemonState: Hashable, Sendable {
 extension DaemonState {
   /// - Parameter events: The daemon's events of the kind `configuration`.
   init(_ report: StatusReport, events: [EventRecord]) {
-    (cluster, node, fingerprint) = (report.cluster, report.node, report.configuration)
+    cluster = report.cluster
+    node = report.node
+    fingerprint = report.configuration
     let started: Timestamp = report.time + .milliseconds(-min(max(report.uptimeMilliseconds, 0), 1 << 42))
     // The others are warnings.
     loaded = events.filter { $0.level == .info }.map(\.time).reduce(started, max)
-    (peers, groups) = ([:], [:])
-    (version, configurationFile) = (report.version, report.configurationFile)
+    peers = [:]
+    groups = [:]
+    version = report.version
+    configurationFile = report.configurationFile
     needsRestart = report.unappliedFile?.cause == .needsRestart
     for session in report.bgp?.sessions ?? [] { sessions[session.peer] = session }
     for member in report.nodes { replacedFiles[member.name] = member.fileReplacedOn }
@@ -109,7 +113,7 @@ extension DaemonState {
         successor: successor?.node,
         missingOnSuccessor: successor?.missingAddresses,
         present: Set(group.virtualAddresses.filter(\.present).map(\.address)),
-        hasQuorum: group.safety == "quorum",
+        hasQuorum: group.safety == .quorum,
         isAnycast: group.isAnycast,
         lacking: group.member(report.node)?.lacking ?? 0,
         hasManualHandover: group.manualHandover != nil,

@@ -13,7 +13,8 @@ struct GroupsPart {
   private let down: Set<String>
 
   init(_ status: StatusReport, _ availability: [AvailabilityReport], down: Set<String> = []) {
-    (self.status, self.down) = (status, down)
+    self.status = status
+    self.down = down
     self.availability = Dictionary(availability.map { ($0.group, $0) }, uniquingKeysWith: { first, _ in first })
   }
 
@@ -55,7 +56,7 @@ struct GroupsPart {
     let nodes = group.nodes.map { node -> HTML in
       let priority = node.effectivePriority.map { $0 == node.priority ? "\($0)" : "\($0) of \(node.priority)" }
       let outcomes: [PeerProbeReport] = group.outcomes(of: node, on: status.node)
-      let failing = outcomes.filter { $0.outcome != "passed" }.map { "\($0.name): \($0.outcome)" }
+      let failing = outcomes.filter { $0.outcome != .passed }.map { "\($0.name): \($0.outcome)" }
       return """
         <tr><th scope="row">\(node.node)</th><td>\(node.state.map { group.word(for: $0, of: node.node) } ?? "unreachable")</td>\
         <td>\(priority ?? "\(node.priority)")</td>\

@@ -5,8 +5,11 @@ import Control
 
 /// Draws a node.
 struct HostCard {
+  /// A class of the style sheet.
+  private enum Tone: String { case good, warning, bad, stale }
+
   /// The most groups, probes and notes that are named one by one.
-  private static let limit: Int = 6
+  private static let limit = 6
 
   private let node: NodeReport
   private let status: StatusReport
@@ -15,7 +18,9 @@ struct HostCard {
   private let parts: [(group: GroupReport, member: GroupNodeReport)]
 
   init(_ node: NodeReport, in status: StatusReport, findings: [Finding]) {
-    (self.node, self.status, self.findings) = (node, status, findings)
+    self.node = node
+    self.status = status
+    self.findings = findings
     parts = status.groups.compactMap { group in group.member(node.name).map { (group, $0) } }
   }
 
@@ -25,7 +30,7 @@ struct HostCard {
       $0.member.state == .fault && $0.member.otherRole == nil && !node.maintenance
     }.map(\.group.name)
     let isHealthy: Bool = node.state == .alive && notes.isEmpty && !probes.contains(where: Self.isFailing)
-    let tone: String = node.state == .dead || !faulted.isEmpty ? "bad" : isHealthy ? "good" : "warning"
+    let tone: Tone = node.state == .dead || !faulted.isEmpty ? .bad : isHealthy ? .good : .warning
     let held: [String] = status.groups.filter { $0.electedMaster == node.name }.map(\.name)
     let served: [String] = parts.filter { $0.group.isAnycast && $0.member.state == .master }.map(\.group.name)
     let manual: [String] = parts.filter { $0.member.awaitsHandover == true }.map(\.group.name)
@@ -35,7 +40,7 @@ struct HostCard {
     // One key on each node is the rule, and says nothing.
     let showsKeys: Bool = !keys.isEmpty && status.nodes.contains { $0.keyIDs ?? node.keyIDs != node.keyIDs?.suffix(1) }
     return """
-      <div id="host-\(node.name)" class="host \(tone)\(node.role == .witness ? " witness" : "")">\
+      <div id="host-\(node.name)" class="host \(tone.rawValue)\(node.role == .witness ? " witness" : "")">\
       <h3>\(node.name) <span class="state">\(state)</span></h3>\
       \(node.role == .witness ? "<p><b>witness</b>: votes, holds no VIPs</p>" : "" as HTML)\
       \(list("master", "of", held))\(list("serves", "anycast", served))\(list("standby", "for", next))\
@@ -60,37 +65,38 @@ struct HostCard {
   // MARK: Probes
 
   /// Nothing is known of a node that is not heard.
-  private var probes: [(text: String, tone: String)] {
+  private var probes: [(text: String, tone: Tone)] {
     parts.filter { $0.member.state != nil }.flatMap { group, member in
-      member.probes.map { probe -> (text: String, tone: String) in
+      member.probes.map { probe -> (text: String, tone: Tone) in
         let name: String = parts.count > 1 ? "\(group.name)/\(probe.name)" : probe.name
         let own: ProbeReport? = node.isHere ? group.probes.first { $0.name == probe.name } : nil
-        if let caveat = own?.caveat { return ("\(name): \(caveat)", "warning") }
-        guard probe.outcome != "passed" else { return (name, "good") }
-        if let role = member.otherRole, probe.outcome == "wrong role" { return ("\(name): \(role)", "good") }
-        guard probe.outcome != "unknown" else { return ("\(name): no result", "stale") }
-        return ("\(name): \(own?.lastFailure ?? probe.outcome)", "bad")
+        if let caveat = own?.caveat { return ("\(name): \(caveat)", .warning) }
+        guard probe.outcome != .passed else { return (name, .good) }
+        if let role = member.otherRole, probe.outcome == .wrongRole { return ("\(name): \(role)", .good) }
+        guard probe.outcome != .unknown else { return ("\(name): no result", .stale) }
+        return ("\(name): \(own?.lastFailure ?? probe.outcome.rawValue)", .bad)
       }
     }
   }
 
-  private static func isFailing(_ probe: (text: String, tone: String)) -> Bool {
-    ["bad", "warning"].contains(probe.tone)
+  private static func isFailing(_ probe: (text: String, tone: Tone)) -> Bool {
+    probe.tone == .bad || probe.tone == .warning
   }
 
   private var probeList: HTML {
-    var shown: [(text: String, tone: String)] = probes
+    var shown: [(text: String, tone: Tone)] = probes
     if shown.count > Self.limit {
-      let (failing, passing) = (shown.filter(Self.isFailing), shown.count { $0.tone == "good" })
+      let failing = shown.filter(Self.isFailing)
+      let passing = shown.count { $0.tone == .good }
       let unknown: Int = shown.count - failing.count - passing
-      shown = Self.shortened(failing.map(\.text)).map { ($0, "bad") }
-      if unknown > 0 { shown.append(("\(counted(unknown, "probe")) without a result", "stale")) }
-      if passing > 0 { shown.append((counted(passing, "probe"), "good")) }
+      shown = Self.shortened(failing.map(\.text)).map { ($0, Tone.bad) }
+      if unknown > 0 { shown.append(("\(counted(unknown, "probe")) without a result", .stale)) }
+      if passing > 0 { shown.append((counted(passing, "probe"), .good)) }
     }
     guard !shown.isEmpty else { return "" }
     // The mark says what the colour says.
     let items: [HTML] = shown.map { text, tone in
-      "<li class=\"\(tone)\">\(tone == "good" ? "✓" : tone == "bad" ? "✗" : "?") \(text)</li>"
+      "<li class=\"\(tone.rawValue)\">\(tone == .good ? "✓" : tone == .bad ? "✗" : "?") \(text)</li>"
     }
     return "<ul class=\"probes\" aria-label=\"Probes of \(node.name)\">\(items)</ul>"
   }

@@ -46,9 +46,9 @@ private func uncertainLines(_ periods: [UncertainPeriod], on canvas: Canvas) -> 
 
 private func originText(_ outage: AvailabilityReport.Outage) -> String {
   switch outage.origin {
-  case "people": "operator"
-  case "software" where outage.planned: "automatic"
-  default: outage.origin
+  case .people: "operator"
+  case .software where outage.planned: "automatic"
+  default: outage.origin.rawValue
   }
 }
 
@@ -70,7 +70,7 @@ private func outageLines(_ outages: [AvailabilityReport.Outage], label: String =
       Cell(Duration.seconds(outage.seconds).readable, outage.isHandover || outage.drill == true ? .plain : .warning),
       outage.until == nil
         ? Cell("ongoing", .bad) : Cell(outage.planned ? "planned" : outage.riddenThrough == true ? "hiccup" : ""),
-      Cell(originText(outage), outage.origin == "unknown" ? .faint : .plain),
+      Cell(originText(outage), outage.origin == .unknown ? .faint : .plain),
       Cell(outage.cause)
     )
   }

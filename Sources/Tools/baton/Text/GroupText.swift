@@ -58,7 +58,7 @@ private func groupHeadline(
   }
   let preempt: String = group.preempt ? "on (fails back to a higher-ranked node)" : "off (no automatic failback)"
   let safety =
-    group.safety == "quorum"
+    group.safety == .quorum
     ? "quorum (a master needs a majority)" : "\(group.safety) (a partition can cause split brain)"
   lines.append(canvas.paint("safety: \(safety); preempt: \(preempt)", .faint))
   return lines
@@ -106,7 +106,7 @@ private func standingTable(_ group: GroupReport, on here: String, verbose: Bool)
     if group.nodes.allSatisfy(\.probes.isEmpty) { table.hide("PROBES") }
   }
   for node in group.nodes {
-    let failing = group.outcomes(of: node, on: here).filter { $0.outcome != "passed" }
+    let failing = group.outcomes(of: node, on: here).filter { $0.outcome != .passed }
     let probes =
       node.probes.isEmpty
       ? Cell.none
@@ -115,7 +115,7 @@ private func standingTable(_ group: GroupReport, on here: String, verbose: Bool)
         : Cell(outcomesText(failing), .warning)
     table.add(
       Cell(node.node, .title),
-      node.otherRole.map { Cell($0) } ?? node.state.map { stateCell($0, of: node.node, in: group) }
+      node.otherRole.map { Cell($0.rawValue) } ?? node.state.map { stateCell($0, of: node.node, in: group) }
         ?? Cell("unreachable", .faint),
       priorityCell(node.effectivePriority, of: node.priority),
       node.awaitsHandover == true

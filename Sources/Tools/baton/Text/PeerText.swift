@@ -6,7 +6,7 @@ import Control
 /// groups.
 func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
   var table = Table("PEER", "GROUP", "ROLE", "PROBES")
-  var hasProbes: Bool = false
+  var hasProbes = false
   for peer in report.nodes where !peer.isHere {
     for group in report.groups {
       // That a peer is not heard has been said once, for all groups.
@@ -23,7 +23,7 @@ func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
 }
 
 private func roleCell(_ part: GroupNodeReport, in group: GroupReport) -> Cell {
-  if let role = part.otherRole { return Cell(role) }
+  if let role = part.otherRole { return Cell(role.rawValue) }
   if let reason = part.noStandbyReason {
     return Cell("\(group.unfitLabel): \(reason)", part.state == .fault ? .bad : .warning)
   }
@@ -35,8 +35,8 @@ private func roleCell(_ part: GroupNodeReport, in group: GroupReport) -> Cell {
 private func probesCell(_ part: GroupNodeReport) -> Cell {
   guard part.state != nil, !part.probes.isEmpty else { return .none }
   // The failing ones first: a narrow terminal cuts the line.
-  let failing: [PeerProbeReport] = part.probes.filter { $0.outcome != "passed" }
-  let all: [PeerProbeReport] = failing + part.probes.filter { $0.outcome == "passed" }
+  let failing: [PeerProbeReport] = part.probes.filter { $0.outcome != .passed }
+  let all: [PeerProbeReport] = failing + part.probes.filter { $0.outcome == .passed }
   return Cell(
     all.map { "\($0.name): \($0.outcome)" }.joined(separator: ", "),
     failing.isEmpty || part.otherRole != nil ? .plain : .warning

@@ -11,12 +11,12 @@ func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
       table.add(
         Cell(probe.name, .title),
         Cell(group.name),
-        Cell(probe.kind),
+        Cell(probe.kind.rawValue),
         verdictCell(of: probe),
         tookCell(history),
         Cell("\(history.failures) of \(history.attempts)", history.failures == 0 ? .plain : .warning),
         Cell(sparkline(history)),
-        probe.lastOutcome.map { Cell($0, $0 == "passed" ? .plain : .bad) } ?? .none
+        probe.lastOutcome.map { Cell($0.rawValue, $0 == .passed ? .plain : .bad) } ?? .none
       )
       if let excuse = probe.excuseText(on: report.node) { table.note("↳ \(excuse)", .warning) }
       if let warning = probe.warning { table.note("↳ \(warning)", .warning) }
@@ -32,7 +32,7 @@ func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
 /// Adds what this node finds of the service on the node of the last row.
 func addFindings(_ found: [PeerProbeReport]?, to table: inout Table) {
   guard let found else { return }
-  let isHealthy = found.allSatisfy { $0.outcome == "passed" }
+  let isHealthy = found.allSatisfy { $0.outcome == .passed }
   table.note("↳ probed from here: \(outcomesText(found))", isHealthy ? .faint : .warning)
 }
 
@@ -47,7 +47,7 @@ private func nodesTable(_ report: ProbesReport) -> Table {
   for group in report.groups {
     for node in group.nodes where node.node != report.node {
       let words = outcomesText(node.probes)
-      let isHealthy = node.probes.allSatisfy { $0.outcome == "passed" }
+      let isHealthy = node.probes.allSatisfy { $0.outcome == .passed }
       table.add(
         Cell(node.node, .title),
         Cell(group.name),
@@ -59,14 +59,14 @@ private func nodesTable(_ report: ProbesReport) -> Table {
   return table
 }
 
-/// The median of what the kept attempts took.
+/// The median latency of the recent attempts.
 private func tookCell(_ history: ProbeHistoryReport) -> Cell {
   let times = history.marks.compactMap(\.microseconds).sorted()
   guard !times.isEmpty else { return .none }
   return Cell(Duration.microseconds(times[times.count / 2]).readable)
 }
 
-/// The kept attempts, oldest first, each as one sign.
+/// One character for each recent attempt, oldest first.
 func sparkline(_ history: ProbeHistoryReport) -> String {
   let bars: [Character] = ["▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"]
   let slowest = max(history.marks.compactMap(\.microseconds).max() ?? 1, 1)
@@ -85,7 +85,7 @@ func trialText(_ report: ProbeTrialReport, on canvas: Canvas) -> String {
   var table = Table(">AFTER", "STEP")
   for step in report.steps { table.add(Cell(Duration.microseconds(step.afterMicroseconds).readable), Cell(step.name)) }
   let took = Duration.microseconds(report.tookMicroseconds).readable
-  table.add(Cell(took), Cell(report.outcome, report.passed ? .good : .bad))
+  table.add(Cell(took), Cell(report.outcome.rawValue, report.passed ? .good : .bad))
   lines += table.lines(on: canvas)
   return lines.joined(separator: "\n") + "\n"
 }

@@ -191,7 +191,10 @@ private func roleCells(_ group: GroupReport) -> (master: Cell, standby: Cell, sa
   let style: Style = group.master == nil ? .bad : .good
   if group.isAnycast { return (Cell("anycast: \(list(group.servers))", style), .none, .none) }
   let ready: [String] = group.standbyNames
-  return (Cell(group.master ?? "none", style), Cell(list(ready), ready.isEmpty ? .warning : .plain), Cell(group.safety))
+  return (
+    Cell(group.master ?? "none", style), Cell(list(ready), ready.isEmpty ? .warning : .plain),
+    Cell(group.safety.rawValue)
+  )
 }
 
 func stateCell(_ state: GroupReport.State, of node: String, in group: GroupReport) -> Cell {
@@ -233,11 +236,11 @@ func probeTable(_ groups: [GroupReport], at time: Timestamp, namesGroup: Bool, v
     for probe in group.probes {
       table.add(
         Cell(probe.name, .title),
-        Cell(namesGroup ? group.name : probe.kind),
+        Cell(namesGroup ? group.name : probe.kind.rawValue),
         verdictCell(of: probe),
-        probe.lastOutcome.map { Cell($0, $0 == "passed" ? .plain : .bad) } ?? .none,
+        probe.lastOutcome.map { Cell($0.rawValue, $0 == .passed ? .plain : .bad) } ?? .none,
         probe.latencyMicroseconds.map { Cell(Duration.microseconds($0).readable) } ?? .none,
-        Cell(probe.consequence),
+        Cell(probe.consequence.rawValue),
         probe.since.map { Cell((time - $0).readable) } ?? .none,
         Cell(probe.target)
       )
@@ -256,7 +259,7 @@ func addNotes(on probe: ProbeReport, at time: Timestamp, to table: inout Table) 
   let found = peers.found.map { "probed from \($0.node): \($0.outcome)" }
   let counts = "so it counts as \(peers.verdict.rawValue) (peers: \(peers.rule))"
   let belief = peers.verdict == probe.verdict ? [] : [counts]
-  let isHealthy = peers.verdict == .passing && belief.isEmpty && peers.found.allSatisfy { $0.outcome == "passed" }
+  let isHealthy = peers.verdict == .passing && belief.isEmpty && peers.found.allSatisfy { $0.outcome == .passed }
   table.note("↳ " + (found + belief).joined(separator: ", "), isHealthy ? .faint : .warning)
 }
 
