@@ -117,22 +117,24 @@ package struct Release {
     let operation = "send a death notice from \(origin.address)"
     let isV4 = origin.address.family == .v4
     let kind = Int32(origin.isVRRP ? SOCK_RAW.rawValue : SOCK_DGRAM.rawValue)
-    let type = kind | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue)
-    let socket = Glibc.socket(isV4 ? AF_INET : AF_INET6, type, origin.isVRRP ? Int32(Advertisement.ipProtocol) : 0)
-    guard socket >= 0 else { throw SystemError.last(operation) }
-    sendAsNetworkControl(socket, origin.address.family, hopLimit: origin.isVRRP ? Advertisement.timeToLive : nil)
+    let number = origin.isVRRP ? Int32(Advertisement.ipProtocol) : 0
+    let socket: OwnedDescriptor
+    do throws(Errno) {
+      socket = try OwnedDescriptor.socket(family: isV4 ? AF_INET : AF_INET6, type: kind, protocolNumber: number)
+    } catch {
+      throw SystemError(operation, cause: error)
+    }
+    sendAsNetworkControl(socket.number, origin.address.family, hopLimit: origin.isVRRP ? Advertisement.timeToLive : nil)
     var interface: Int32 = 0
-    // In IPv4 the kernel finds it by the source.
+    // With IPv4, the kernel finds the interface from the source address.
     if origin.isVRRP, !isV4, let place = InterfaceAddress.all().first(where: { $0.address == origin.address }) {
       interface = Int32(if_nametoindex(place.interface))
-      setSocketOption(socket, level: Int32(IPPROTO_IPV6), IPV6_MULTICAST_IF, to: interface)
+      setSocketOption(socket.number, level: Int32(IPPROTO_IPV6), IPV6_MULTICAST_IF, to: interface)
     }
-    guard SocketName(origin.address, interface: interface).with({ bind(socket, $0, $1) }) == 0 else {
-      let failure = SystemError.last(operation)
-      close(socket)
-      throw failure
+    guard SocketName(origin.address, interface: interface).with({ bind(socket.number, $0, $1) }) == 0 else {
+      throw SystemError.last(operation)
     }
-    return socket
+    return socket.release()
   }
 
   private static func send(_ obituary: Obituary, over socket: Int32) throws(SystemError) {

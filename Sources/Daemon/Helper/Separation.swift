@@ -14,10 +14,15 @@ package enum Separation {
   /// - Returns: Its lifeline: it stays for as long as any process has that open.
   package static func startHelper(_ name: String, _ program: Program) throws(SystemError) -> Int32 {
     let operation = "start a helper"
-    let number = socket(AF_UNIX, Int32(SOCK_SEQPACKET.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    guard number >= 0 else { throw .last(operation) }
-    defer { close(number) }
-    guard let name = SocketName(path: name), name.with({ bind(number, $0, $1) }) == 0, listen(number, 64) == 0 else {
+    let socket: OwnedDescriptor
+    do throws(Errno) {
+      socket = try OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_SEQPACKET.rawValue), isBlocking: true)
+    } catch {
+      throw SystemError(operation, cause: error)
+    }
+    guard let name = SocketName(path: name), name.with({ bind(socket.number, $0, $1) }) == 0,
+      listen(socket.number, 64) == 0
+    else {
       throw .last(operation)
     }
     var ends: [Int32] = [-1, -1]
@@ -26,7 +31,7 @@ package enum Separation {
     }
     defer { close(ends[1]) }
     do throws(SystemError) {
-      _ = try program.start(as: .helper, number, ends[1])
+      _ = try program.start(as: .helper, socket.number, ends[1])
     } catch {
       close(ends[0])
       throw error

@@ -13,9 +13,13 @@ extension BufferedSocket {
   /// Begins to connect. The socket becomes writable when that has ended, and `pendingError` says how.
   static func connecting(to peer: BGPPeer, hopLimit: UInt8, password: [UInt8]?) throws(SystemError) -> BufferedSocket {
     let family: IPAddress.Family = peer.address.family
-    let type = Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK
-    let number: Int32 = Glibc.socket(family == .v4 ? AF_INET : AF_INET6, type, 0)
-    guard number >= 0 else { throw .last("open a TCP socket") }
+    let number: Int32
+    do throws(Errno) {
+      number = try OwnedDescriptor.socket(family: family == .v4 ? AF_INET : AF_INET6, type: Int32(SOCK_STREAM.rawValue))
+        .release()
+    } catch {
+      throw SystemError("open a TCP socket", cause: error)
+    }
     let socket = BufferedSocket(owning: number)
     sendAsNetworkControl(number, family, hopLimit: hopLimit)
     setSocketOption(number, level: Int32(IPPROTO_TCP), TCP_NODELAY, to: 1)
@@ -67,7 +71,8 @@ extension BufferedSocket {
 
   /// Why connecting has failed; nil when it has not.
   var pendingError: Errno? {
-    var (code, length): (Int32, socklen_t) = (0, socklen_t(MemoryLayout<Int32>.size))
+    var code: Int32 = 0
+    var length = socklen_t(MemoryLayout<Int32>.size)
     guard getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &code, &length) == 0 else { return .current }
     return code == 0 ? nil : Errno(code: code)
   }

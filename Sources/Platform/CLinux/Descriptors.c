@@ -52,6 +52,3 @@ ssize_t receive_with_descriptors(int socket, void *bytes, size_t size, int *desc
   }
   return received;
 }
-
-// Copies a descriptor of another process, pidfd_getfd(2). glibc has a wrapper only from 2.36 on.
-int copy_process_descriptor(int process, int number) { return (int)syscall(SYS_pidfd_getfd, process, number, 0U); }

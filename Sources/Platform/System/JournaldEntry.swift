@@ -20,10 +20,9 @@ struct JournaldEntry {
 
   /// Whether journald took it. Blocks while journald is behind, as a write to standard error does.
   func send(to path: String) -> Bool {
-    let number: Int32 = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    guard number >= 0 else { return false }
-    defer { close(number) }
-    return SocketName(path: path)?.with { sendto(number, bytes, bytes.count, Int32(MSG_NOSIGNAL), $0, $1) }
+    guard let socket = try? OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_DGRAM.rawValue), isBlocking: true)
+    else { return false }
+    return SocketName(path: path)?.with { sendto(socket.number, bytes, bytes.count, Int32(MSG_NOSIGNAL), $0, $1) }
       == bytes.count
   }
 

@@ -24,15 +24,17 @@ package struct OwnedDescriptor: ~Copyable, Sendable {
     return number
   }
 
-  /// Opens a non-blocking socket that is closed in child programs.
+  /// Opens a close-on-exec socket, which is non-blocking by default.
   ///
   /// - Parameters:
   ///   - family: An address family, `AF_…`.
   ///   - type: A socket type, `SOCK_…`.
   ///   - protocolNumber: The family's protocol, in the byte order that socket(2) wants.
-  package static func socket(family: Int32, type: Int32, protocolNumber: Int32) throws(Errno) -> OwnedDescriptor {
+  package static func socket(family: Int32, type: Int32, protocolNumber: Int32 = 0, isBlocking: Bool = false)
+    throws(Errno) -> OwnedDescriptor
+  {
     // SOCK_CLOEXEC and SOCK_NONBLOCK, which Glibc's module lacks, are these on Linux (socket(2)).
-    let number = Glibc.socket(family, type | O_CLOEXEC | O_NONBLOCK, protocolNumber)
+    let number = Glibc.socket(family, type | O_CLOEXEC | (isBlocking ? 0 : O_NONBLOCK), protocolNumber)
     guard number >= 0 else { throw .current }
     return OwnedDescriptor(owning: number)
   }
@@ -46,9 +48,9 @@ package func setSocketOption(_ descriptor: Int32, level: Int32, _ option: Int32,
   }
 }
 
-/// Has what a socket sends go before other traffic, as that of network control does (RFC 4594, CS6).
+/// Marks a socket's packets as network control, which has priority over other traffic (RFC 4594, CS6).
 ///
-/// - Parameter hopLimit: How many links a packet may cross, also to a group; nil for what is usual.
+/// - Parameter hopLimit: The TTL of unicast and multicast packets; nil for the default.
 package func sendAsNetworkControl(_ descriptor: Int32, _ family: IPAddress.Family, hopLimit: UInt8? = nil) {
   // Packets queued for an unreachable neighbour count against the buffer, up to 208 KiB each (arp(7),
   // unres_qlen_bytes). That would fill a default buffer, and block sends to all other hosts.
@@ -70,7 +72,7 @@ package func setReceiveBuffer(_ descriptor: Int32, bytes: Int32) {
   }
 }
 
-/// The same for what a socket has sent, and what has not left the host yet.
+/// Sets the size of the send buffer, like `setReceiveBuffer`.
 package func setSendBuffer(_ descriptor: Int32, bytes: Int32) {
   if !setSocketOption(descriptor, level: SOL_SOCKET, SO_SNDBUFFORCE, to: bytes) {
     setSocketOption(descriptor, level: SOL_SOCKET, SO_SNDBUF, to: bytes)

@@ -160,10 +160,11 @@ final class ControlListener: Sendable {
   }
 
   private static func openSocket() throws(ControlServerError) -> Int32 {
-    let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
-    let descriptor = Glibc.socket(AF_UNIX, type, 0)
-    guard descriptor >= 0 else { throw .last("open a Unix socket") }
-    return descriptor
+    do throws(Errno) {
+      return try OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_STREAM.rawValue)).release()
+    } catch {
+      throw .system(SystemError("open a Unix socket", cause: error))
+    }
   }
 
   private static func bind(_ path: String, groupID: UInt32?) throws(ControlServerError) -> Int32 {

@@ -95,20 +95,16 @@ private final class OpenSocket {
   /// The delay before first checking whether the service has closed its side. It doubles after each check.
   private static let lookSpacing = TimeAmount.milliseconds(10)
 
-  private let number: CInt
+  private let socket: OwnedDescriptor
   private var heard = 0
+  private var number: CInt { socket.number }
 
   init(for address: SocketAddress) throws(IOError) {
-    number = socket(
-      CInt(address.protocol.rawValue),
-      CInt(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue),
-      0
-    )
-    guard number >= 0 else { throw IOError(errnoCode: errno, reason: "socket") }
-  }
-
-  deinit {
-    if number >= 0 { Glibc.close(number) }
+    do throws(Errno) {
+      socket = try OwnedDescriptor.socket(family: CInt(address.protocol.rawValue), type: Int32(SOCK_STREAM.rawValue))
+    } catch {
+      throw IOError(errnoCode: error.code, reason: "socket")
+    }
   }
 
   /// Starts or polls a non-blocking connect. Returns true once connected, and false while it is in progress.

@@ -82,6 +82,11 @@ static inline int64_t kernel_tick_nanoseconds(void) {
 /// is that of a process, not of a thread.
 static inline int open_process(int number) { return (int)syscall(SYS_pidfd_open, number, 0); }
 
+/// Copies a descriptor of another process, pidfd_getfd(2). glibc has a wrapper only from 2.36 on.
+static inline int copy_process_descriptor(int process, int number) {
+  return (int)syscall(SYS_pidfd_getfd, process, number, 0U);
+}
+
 /// The calling thread's number, gettid(2).
 static inline pid_t thread_number(void) { return (pid_t)syscall(SYS_gettid); }
 

@@ -6,21 +6,25 @@ import System
 
 /// A connected Unix stream socket, closed when it goes out of scope.
 struct ControlConnection: ~Copyable {
-  private let descriptor: Int32
+  private let socket: OwnedDescriptor
   private let path: String
   private var framer = LineFramer(limit: ControlProtocol.responseLimit)
+  private var descriptor: Int32 { socket.number }
 
   private init(owning descriptor: Int32, path: String) {
-    self.descriptor = descriptor
+    socket = OwnedDescriptor(owning: descriptor)
     self.path = path
   }
 
   /// Connects to the socket at `path`.
   static func open(path: String) throws(ControlError) -> ControlConnection {
     // Non-blocking, so that a daemon that does not accept (stopped, backlog full) shows as EAGAIN instead of hanging.
-    let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
-    let descriptor = socket(AF_UNIX, type, 0)
-    guard descriptor >= 0 else { throw .system(.last("open a Unix socket")) }
+    let descriptor: Int32
+    do throws(Errno) {
+      descriptor = try OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_STREAM.rawValue)).release()
+    } catch {
+      throw .system(SystemError("open a Unix socket", cause: error))
+    }
     let connection = ControlConnection(owning: descriptor, path: path)
     let code = ControlSocket.withAddress(of: path) { address, length in
       connect(descriptor, address, length) == 0 ? 0 : errno
@@ -33,10 +37,6 @@ struct ControlConnection: ~Copyable {
     case EAGAIN?: throw .timeout(path: path, after: .zero)
     case let code?: throw .system(SystemError("connect to \(path)", code: code))
     }
-  }
-
-  deinit {
-    close(descriptor)
   }
 
   /// Sends all of `bytes`; nil as a deadline waits for ever.

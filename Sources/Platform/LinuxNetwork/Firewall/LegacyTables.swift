@@ -69,17 +69,13 @@ enum LegacyTables {
     _ request: [UInt8],
     length: Int
   ) -> ArraySlice<UInt8>? {
-    let descriptor: Int32 = socket(
-      family == .v4 ? AF_INET : AF_INET6,
-      Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue),
-      0
-    )
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
+    let domain = family == .v4 ? AF_INET : AF_INET6
+    guard let socket = try? OwnedDescriptor.socket(family: domain, type: Int32(SOCK_DGRAM.rawValue), isBlocking: true)
+    else { return nil }
     var buffer: [UInt8] = request + [UInt8](repeating: 0, count: max(length - request.count, 0))
     var size = socklen_t(buffer.count)
     let level = Int32(family == .v4 ? IPPROTO_IP : IPPROTO_IPV6)
-    return getsockopt(descriptor, level, option, &buffer, &size) == 0 ? buffer[...] : nil
+    return getsockopt(socket.number, level, option, &buffer, &size) == 0 ? buffer[...] : nil
   }
 }
 
@@ -108,7 +104,9 @@ private struct LegacyRule: PacketFilterRule {
       rest = rest.dropFirst(size)
     }
     guard let target = extensions.popLast() else { return nil }
-    (self.length, self.offset, self.family) = (length, offset, family)
+    self.length = length
+    self.offset = offset
+    self.family = family
     header = Array(bytes.prefix(headerLength))
     matches = extensions
     self.target = target

@@ -30,10 +30,11 @@ package struct ConflictListener: ~Copyable, Sendable {
     }
   }
 
-  /// A kernel may have no IPv6. Then nothing is heard there, for -1 is no descriptor.
+  /// Without IPv6 in the kernel the descriptor is -1, which poll(2) ignores.
   private static func discoverySocket() -> OwnedDescriptor {
-    let type = Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK
-    let socket = OwnedDescriptor(owning: Glibc.socket(AF_INET6, type, Int32(IPPROTO_ICMPV6)))
+    let type = Int32(SOCK_RAW.rawValue)
+    guard let socket = try? OwnedDescriptor.socket(family: AF_INET6, type: type, protocolNumber: Int32(IPPROTO_ICMPV6))
+    else { return OwnedDescriptor(owning: -1) }
     ConflictFilter.discovery(of: []).program.attach(to: socket.number)
     return socket
   }

@@ -13,16 +13,19 @@ package struct PingSocket: Sendable {
   /// Opens it in the network namespace of the calling thread; needs CAP_NET_RAW.
   package init() throws(SystemError) {
     // With protocol 0 nothing arrives before the filter is attached.
-    let descriptor: Int32 = Glibc.socket(AF_PACKET, Int32(SOCK_RAW.rawValue) | O_CLOEXEC | O_NONBLOCK, 0)
-    guard descriptor >= 0 else { throw SystemError("open packet socket", cause: Errno.current) }
-    Self.filter.attach(to: descriptor)
+    let socket: OwnedDescriptor
     do throws(Errno) {
-      try SocketName(linkLayer: .zero, interface: 0, protocol: Self.allProtocols).use(descriptor, bind)
+      socket = try OwnedDescriptor.socket(family: AF_PACKET, type: Int32(SOCK_RAW.rawValue))
     } catch {
-      Glibc.close(descriptor)
+      throw SystemError("open packet socket", cause: error)
+    }
+    Self.filter.attach(to: socket.number)
+    do throws(Errno) {
+      try SocketName(linkLayer: .zero, interface: 0, protocol: Self.allProtocols).use(socket.number, bind)
+    } catch {
       throw SystemError("bind packet socket", cause: error)
     }
-    self.descriptor = descriptor
+    descriptor = socket.release()
   }
 
   /// The kernel takes some milliseconds for this.

@@ -6,10 +6,6 @@ import CLinux
 import Glibc
 import System
 
-/// pidfd_getfd(2), in CLinux/Descriptors.c.
-@_silgen_name("copy_process_descriptor")
-private func copyDescriptor(process: Int32, number: Int32) -> Int32
-
 /// IP_PKTINFO and its relatives, ip(7) and ipv6(7).
 package enum PacketInfo {
   /// Whether a socket receives the destination address of datagrams in a family, which a server needs to reply from that address.
@@ -43,7 +39,7 @@ package enum PacketInfo {
     let process = open_process(owner.id)
     guard process >= 0 else { return nil }
     defer { close(process) }
-    let copy = copyDescriptor(process: process, number: number)
+    let copy = copy_process_descriptor(process, number)
     guard copy >= 0 else { return nil }
     return OwnedDescriptor(owning: copy)
   }

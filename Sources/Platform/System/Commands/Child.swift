@@ -1,27 +1,21 @@
-// A process that was started, with our ends of what connects us.
+// A child process and the pipes from it.
 
 import CLinux
 import Glibc
 
-/// A descriptor that is closed with its owner.
-struct Descriptor: ~Copyable {
-  let number: Int32
-
-  init(owning number: Int32) { self.number = number }
-
-  init(_ number: Int32, _ operation: String) throws(StartFailure) {
+extension OwnedDescriptor {
+  /// Takes ownership of a system call's result, or throws its error.
+  fileprivate static func checked(_ number: Int32, _ operation: String) throws(StartFailure) -> OwnedDescriptor {
     guard number >= 0 else { throw StartFailure(.last(operation)) }
-    // Below are standard input, output and error; were they closed, the child could not be given its own.
+    // A number up to 2 would collide with the child's standard input, output or error.
     guard number > 2 else {
       close(number)
       throw StartFailure(cause: "\(operation): standard input, output or error is closed")
     }
-    self.number = number
+    return OwnedDescriptor(owning: number)
   }
 
-  deinit { close(number) }
-
-  /// Reads what is there, without waiting. Whether more can come.
+  /// Reads without blocking. Returns false at end of file.
   func read(into excerpt: inout Excerpt) -> Bool {
     var isOpen = true
     withUnsafeTemporaryAllocation(byteCount: 4096, alignment: 1) { buffer in
@@ -43,15 +37,15 @@ package struct Child: ~Copyable {
   /// The process that reaps the child.
   private enum Parent {
     case this(pid_t)
-    /// What is sent over the connection are signals for it. Its end comes back.
+    /// The connection carries signals to the child, and its wait status back.
     case helper(HelperConnection)
   }
 
   private let parent: Parent
   /// Readable when the process has ended.
-  private let process: Descriptor
-  let output: Descriptor
-  let error: Descriptor
+  private let process: OwnedDescriptor
+  let output: OwnedDescriptor
+  let error: OwnedDescriptor
 
   init(byHelper command: Invocation) throws(StartFailure) {
     let input = try Self.input(command.input)
@@ -64,15 +58,15 @@ package struct Child: ~Copyable {
       let connection = try HelperLink.connect()
       let pipes = try withExtendedLifetime(input) { input throws(Errno) in try connection.ask(request, [input.number]) }
       guard pipes.count == 2 else { throw Errno(code: EPROTO) }
-      output = Descriptor(owning: pipes[0])
-      self.error = Descriptor(owning: pipes[1])
-      process = Descriptor(owning: dup(connection.number))
+      output = OwnedDescriptor(owning: pipes[0])
+      self.error = OwnedDescriptor(owning: pipes[1])
+      process = OwnedDescriptor(owning: dup(connection.number))
       parent = .helper(connection)
     } catch {
       let cause: String = error.detail ?? "\(error)"
       // A helper that has restarted refuses the whole configuration for one unsafe file.
       if error.code == EPERM { throw StartFailure(cause: ProgramFault.refusal(because: cause), isShortage: true) }
-      // Of the service nothing is known when the helper could not be asked.
+      // An unreachable helper says nothing about the service's health.
       let isShortage = error.isShortage || [ECONNREFUSED, ENOENT, EPIPE].contains(error.code)
       throw StartFailure(cause: cause, isShortage: isShortage)
     }
@@ -125,7 +119,7 @@ package struct Child: ~Copyable {
       _ = Self.collect(pid)
       throw StartFailure(SystemError("watch \(path)", code: cause))
     }
-    process = try Descriptor(watch, "watch \(path)")
+    process = try OwnedDescriptor.checked(watch, "watch \(path)")
     parent = .this(pid)
     self.output = output.reader
     self.error = error.reader
@@ -145,7 +139,7 @@ package struct Child: ~Copyable {
     }
   }
 
-  /// Takes the process's end, which must have come.
+  /// Reaps the child, which must have exited.
   package func collect() -> CommandEnd {
     switch parent {
     case .this(let pid):
@@ -177,9 +171,9 @@ package struct Child: ~Copyable {
   }
 
   /// Standard input as an in-memory file, which unlike a pipe needs no concurrent writer.
-  static func input(_ bytes: [UInt8]) throws(StartFailure) -> Descriptor {
-    if bytes.isEmpty { return try Descriptor(open("/dev/null", O_RDONLY | O_CLOEXEC), "open /dev/null") }
-    let file = try Descriptor(memfd_create("baton-input", UInt32(MFD_CLOEXEC)), "make a file in memory")
+  static func input(_ bytes: [UInt8]) throws(StartFailure) -> OwnedDescriptor {
+    if bytes.isEmpty { return try OwnedDescriptor.checked(open("/dev/null", O_RDONLY | O_CLOEXEC), "open /dev/null") }
+    let file = try OwnedDescriptor.checked(memfd_create("baton-input", UInt32(MFD_CLOEXEC)), "make a file in memory")
     guard write(file.number, bytes, bytes.count) == bytes.count, lseek(file.number, 0, SEEK_SET) == 0 else {
       throw StartFailure(.last("write to a file in memory"))
     }
@@ -189,15 +183,15 @@ package struct Child: ~Copyable {
 
 /// A pipe from the process to us.
 private struct Pipe: ~Copyable {
-  /// Never waits.
-  let reader: Descriptor
-  let writer: Descriptor
+  /// The non-blocking end.
+  let reader: OwnedDescriptor
+  let writer: OwnedDescriptor
 
   init() throws(StartFailure) {
     var ends: [Int32] = [-1, -1]
     guard pipe2(&ends, O_CLOEXEC) == 0 else { throw StartFailure(.last("make a pipe")) }
-    let reader = try Descriptor(ends[0], "make a pipe")
-    let writer = try Descriptor(ends[1], "make a pipe")
+    let reader = try OwnedDescriptor.checked(ends[0], "make a pipe")
+    let writer = try OwnedDescriptor.checked(ends[1], "make a pipe")
     guard fcntl(reader.number, F_SETFL, O_NONBLOCK) == 0 else {
       throw StartFailure(.last("set up a pipe"))
     }
@@ -206,7 +200,7 @@ private struct Pipe: ~Copyable {
   }
 }
 
-/// Texts as C has them, in a list ended by a null.
+/// A null-terminated array of C strings.
 private struct CStrings: ~Copyable {
   let pointers: UnsafeMutableBufferPointer<UnsafeMutablePointer<CChar>?>
 

@@ -7,18 +7,22 @@ import Glibc
 /// Either end of a connection. Messages arrive whole (SOCK_SEQPACKET, unix(7)).
 package final class HelperConnection: Sendable {
   /// Readable when a message has come, or the other end is gone.
-  package let number: Int32
+  package var number: Int32 { socket.number }
+  private let socket: OwnedDescriptor
   /// More than the kernel lets through at once by default.
   private static let largestMessage = 256 << 10
 
-  package init(owning number: Int32) { self.number = number }
-
-  deinit { close(number) }
+  package init(owning number: Int32) { socket = OwnedDescriptor(owning: number) }
 
   /// Connects to a helper that listens.
   package convenience init(to path: String) throws(SystemError) {
-    let number = Glibc.socket(AF_UNIX, Int32(SOCK_SEQPACKET.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    guard number >= 0 else { throw .last("ask the helper") }
+    let number: Int32
+    do throws(Errno) {
+      number = try OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_SEQPACKET.rawValue), isBlocking: true)
+        .release()
+    } catch {
+      throw SystemError("ask the helper", cause: error)
+    }
     self.init(owning: number)
     guard let name = SocketName(path: path) else { throw SystemError("connect to \(path)", code: ENAMETOOLONG) }
     guard name.with({ connect(number, $0, $1) }) == 0 else { throw .last("connect to \(path)") }

@@ -54,9 +54,8 @@ final class Sampler: Sendable {
   }
 
   private static func open(_ address: IPAddress, _ type: __socket_type, _ number: Int32) -> Int32? {
-    let flags = Int32(type.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
-    let descriptor: Int32 = socket(address.family == .v4 ? AF_INET : AF_INET6, flags, number)
-    return descriptor < 0 ? nil : descriptor
+    let family = address.family == .v4 ? AF_INET : AF_INET6
+    return try? OwnedDescriptor.socket(family: family, type: Int32(type.rawValue), protocolNumber: number).release()
   }
 
   // MARK: ICMP
@@ -78,7 +77,8 @@ final class Sampler: Sendable {
         let serial: [UInt8] = withUnsafeBytes(of: UInt32(attempt).bigEndian) { Array($0) }
         var packet: [UInt8] = [request, 0, 0, 0, token[0], token[1], serial[2], serial[3]] + token + serial
         let checksum: UInt16 = InternetChecksum.of(packet)
-        (packet[2], packet[3]) = (UInt8(checksum >> 8), UInt8(checksum & 0xff))
+        packet[2] = UInt8(checksum >> 8)
+        packet[3] = UInt8(checksum & 0xff)
         _ = SocketName(target.address).with { sendto(socket, packet, packet.count, 0, $0, $1) }
         end(attempt - Int(Self.timeout / target.period), .silent)
       }
@@ -132,14 +132,16 @@ final class Sampler: Sendable {
 
   /// Nil while the call goes on.
   private func advance(_ call: inout Call) -> Reading.Outcome? {
-    var (code, size): (Int32, socklen_t) = (0, 4)
+    var code: Int32 = 0
+    var size: socklen_t = 4
     getsockopt(call.socket, SOL_SOCKET, SO_ERROR, &code, &size)
     guard code == 0 || call.response != nil else { return code == ECONNREFUSED ? .refused : .silent }
     guard case .http(let probe) = target.kind else { return .answered }
     guard var response = call.response else {
       let request: String =
         "\(probe.method) \(probe.path) HTTP/1.1\r\nHost: \(probe.host)\r\nUser-Agent: baton-drill\r\nConnection: close\r\n\r\n"
-      (call.response, call.deadline) = ([], BootClock.now + Self.responseTimeout)
+      call.response = []
+      call.deadline = BootClock.now + Self.responseTimeout
       return send(call.socket, request, request.utf8.count, Int32(MSG_NOSIGNAL)) < 0 ? .refused : nil
     }
     var buffer = [UInt8](repeating: 0, count: 16 << 10)

@@ -34,7 +34,9 @@ struct ServiceTrial {
   private static let timeout: Int32 = 1_000
 
   init(_ target: Target, sending request: [UInt8] = [], overUDP isUDP: Bool = false) {
-    (self.target, self.request, self.isUDP) = (target, request, isUDP)
+    self.target = target
+    self.request = request
+    self.isUDP = isUDP
   }
 
   func run() -> Reply {
@@ -80,18 +82,15 @@ struct ServiceTrial {
       case .socket(let path): (AF_UNIX, SocketName(path: path))
       }
     guard let name else { throw Errno(code: ENAMETOOLONG) }
-    let type = Int32((isUDP ? SOCK_DGRAM : SOCK_STREAM).rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
-    let number: Int32 = socket(family, type, 0)
-    guard number >= 0 else { throw .current }
-    defer { close(number) }
-    guard name.with({ connect(number, $0, $1) }) == 0 || errno == EINPROGRESS else { throw .current }
-    try wait(on: number, for: POLLOUT)
+    let socket = try OwnedDescriptor.socket(family: family, type: Int32((isUDP ? SOCK_DGRAM : SOCK_STREAM).rawValue))
+    guard name.with({ connect(socket.number, $0, $1) }) == 0 || errno == EINPROGRESS else { throw .current }
+    try wait(on: socket.number, for: POLLOUT)
     // A connection that has failed shows it when it is written to, even with no bytes.
-    guard send(number, request, request.count, Int32(MSG_NOSIGNAL)) >= 0 else { throw .current }
+    guard send(socket.number, request, request.count, Int32(MSG_NOSIGNAL)) >= 0 else { throw .current }
     guard !request.isEmpty else { return [] }
-    try wait(on: number, for: POLLIN)
+    try wait(on: socket.number, for: POLLIN)
     var bytes = [UInt8](repeating: 0, count: 4096)
-    let count: Int = recv(number, &bytes, bytes.count, 0)
+    let count: Int = recv(socket.number, &bytes, bytes.count, 0)
     guard count >= 0 else { throw .current }
     return Array(bytes.prefix(count))
   }

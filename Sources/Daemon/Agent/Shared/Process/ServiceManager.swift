@@ -1,6 +1,7 @@
 // Reports the service's state to systemd (sd_notify(3)): ready, reloading, stopping and one line of status. The
 // watchdog is fed from the heartbeat loop, so that systemd notices if that loop hangs.
 
+import System
 import Base
 import CLinux
 import Glibc
@@ -74,16 +75,13 @@ package struct ServiceManager: Sendable {
   }
 
   private static func connect(to path: String) -> Int32 {
-    let socket = Glibc.socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    guard socket >= 0 else { return -1 }
+    guard let socket = try? OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_DGRAM.rawValue), isBlocking: true)
+    else { return -1 }
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)
     let bytes = Array(path.utf8)
     let capacity = MemoryLayout.size(ofValue: address.sun_path)
-    guard !bytes.isEmpty, bytes.count < capacity else {
-      close(socket)
-      return -1
-    }
+    guard !bytes.isEmpty, bytes.count < capacity else { return -1 }
     withUnsafeMutableBytes(of: &address.sun_path) { buffer in
       buffer.copyBytes(from: bytes)
       // An abstract socket is written with an @ (unix(7)).
@@ -91,12 +89,9 @@ package struct ServiceManager: Sendable {
     }
     let length = socklen_t(MemoryLayout<sa_family_t>.size + bytes.count)
     let result = withUnsafeBytes(of: &address) {
-      Glibc.connect(socket, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), length)
+      Glibc.connect(socket.number, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), length)
     }
-    guard result == 0 else {
-      close(socket)
-      return -1
-    }
-    return socket
+    guard result == 0 else { return -1 }
+    return socket.release()
   }
 }
