@@ -106,7 +106,7 @@ struct HeartbeatSocketTests {
 
 @Suite("Heartbeats that do not leave")
 struct SendingFaultTests {
-  private let route = SendingFaults.PeerPath(path: 0, peer: 1)
+  private let route = PeerPath(peer: 1, path: 0)
 
   private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(seconds) }
 

@@ -113,20 +113,15 @@ extension Node {
     guard !hasLeft else { return [] }
     var spoken: Set<PeerPath> = []
     for case .send(let heartbeat, let peer) in turn.outbox.effects where !heartbeat.groups.isEmpty {
-      spoken.insert(PeerPath(peer: peer, path: heartbeat.path))
+      spoken.insert(PeerPath(peer: peer, path: Int(heartbeat.path)))
     }
     return sessions.filter { $0.bootID != nil }.flatMap { session in
-      session.paths.indices.filter { spoken.contains(PeerPath(peer: session.node, path: UInt8($0))) }.map { path in
+      session.paths.indices.filter { spoken.contains(PeerPath(peer: session.node, path: $0)) }.map { path in
         var heartbeat = blankHeartbeat
         session.stampObituary(&heartbeat, path: path, at: schedule.stamp(at: turn.now))
         return .obituary(heartbeat, to: session.node)
       }
     }
-  }
-
-  private struct PeerPath: Hashable {
-    let peer: Int
-    let path: UInt8
   }
 }
 

@@ -32,7 +32,10 @@ final class NodeEffects: EffectHandler {
     _ services: Services,
     didLeave: @escaping @Sendable () -> Void
   ) {
-    (self.transport, self.host, self.services, self.didLeave) = (transport, host, services, didLeave)
+    self.transport = transport
+    self.host = host
+    self.services = services
+    self.didLeave = didLeave
     outages = OutageExchange(node: node, services.journal)
     events = EventBatch { services.journal.note($0) }
   }
@@ -51,7 +54,7 @@ final class NodeEffects: EffectHandler {
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
       let loaded: Heartbeat = outages.loaded(heartbeat, to: peer, for: driver)
       let cause = transport.send(loaded, to: peer, among: driver.peers, isConfirmed: isConfirmed)
-      noteSending(cause, on: SendingFaults.PeerPath(path: Int(heartbeat.path), peer: peer), for: driver)
+      noteSending(cause, on: PeerPath(peer: peer, path: Int(heartbeat.path)), for: driver)
     case .keepOwner(let group, let record): services.store.keepOwner(record, of: group)
     case .keepHandoverOnly(let group, let record): services.store.keepHandoverOnly(record, of: group)
     case .keepSharedFailures(let group, let probes):
@@ -94,7 +97,7 @@ final class NodeEffects: EffectHandler {
     host?.readPending(into: driver)
   }
 
-  private func noteSending(_ cause: Errno?, on route: SendingFaults.PeerPath, for driver: NodeDriver) {
+  private func noteSending(_ cause: Errno?, on route: PeerPath, for driver: NodeDriver) {
     // A send error is not logged if the path's source address is missing, since that has been reported already.
     if cause != nil, host?.network.own.faults[driver.settings.node.boundAddresses[route.path]] != nil { return }
     guard let news = sending.note(cause, on: route, at: BootClock.now) else { return }

@@ -10,17 +10,12 @@ import Settings
 struct Obituaries {
   private var newest: [PeerPath: Obituary] = [:]
 
-  private struct PeerPath: Hashable {
-    let peer: Int
-    let path: UInt8
-  }
-
   /// Stores a death notice, replacing the previous one for the same peer and path.
   mutating func keep(_ datagram: [UInt8], for heartbeat: Heartbeat, to peer: Int, _ settings: ClusterSettings) {
     let path = Int(heartbeat.path)
     let sources = settings.node.boundAddresses
     guard sources.indices.contains(path), settings.nodes[peer].addresses.indices.contains(path) else { return }
-    newest[PeerPath(peer: peer, path: heartbeat.path)] = Obituary(
+    newest[PeerPath(peer: peer, path: path)] = Obituary(
       source: sources[path],
       destination: Endpoint(address: settings.nodes[peer].addresses[path], port: settings.port),
       datagram: datagram

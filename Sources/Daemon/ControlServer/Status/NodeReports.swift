@@ -57,7 +57,7 @@ extension Snapshot {
   private func report(path index: Int, of session: PeerSession) -> PathReport {
     let path = session.paths[index]
     let local = settings.node.boundAddresses[index]
-    let refusal = sending[SendingFaults.PeerPath(path: index, peer: session.node)]
+    let refusal = sending[PeerPath(peer: session.node, path: index)]
     return PathReport(
       index: index + 1,
       local: "\(local)",

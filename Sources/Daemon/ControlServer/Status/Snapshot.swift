@@ -30,7 +30,7 @@ package struct Snapshot: Sendable {
   /// The node's own addresses that do not work.
   package var ownAddresses: [IPAddress: OwnAddresses.Fault] = [:]
   /// The paths to peers on which this host's kernel refuses to send heartbeats.
-  package var sending: [SendingFaults.PeerPath: SendingFaults.Fault] = [:]
+  package var sending: [PeerPath: SendingFaults.Fault] = [:]
   /// The routes and rules that should be here and are not.
   package var missingRouting: [RoutingEntry: Errno] = [:]
   /// The interfaces on which a peer answers ARP but no echo request, by the peer's name.

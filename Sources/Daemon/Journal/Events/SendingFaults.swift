@@ -7,19 +7,6 @@ import System
 
 /// Tracks the paths to peers on which the kernel refuses to send heartbeats.
 package struct SendingFaults: Sendable {
-  /// One heartbeat path to one peer, as indexes into the configuration.
-  package struct PeerPath: Hashable {
-    package let path: Int
-    let peer: Int
-
-    package init(path: Int, peer: Int) { (self.path, self.peer) = (path, peer) }
-
-    /// Builds the journal event for a change on this path.
-    package func event(_ news: News, _ settings: ClusterSettings) -> HostEvent {
-      .heartbeats(from: settings.node.boundAddresses[path], to: settings.nodes[peer].addresses[path], news)
-    }
-  }
-
   package struct Fault: Hashable {
     /// The error of the last failed send.
     package let cause: Errno
@@ -58,6 +45,13 @@ package struct SendingFaults: Sendable {
 
   /// Clears all faults, because a reload may have changed the indexes of peers and paths.
   package mutating func removeAll() { faults.removeAll() }
+}
+
+extension PeerPath {
+  /// Builds the journal event for a change on this path.
+  package func event(_ news: SendingFaults.News, _ settings: ClusterSettings) -> HostEvent {
+    .heartbeats(from: settings.node.boundAddresses[path], to: settings.nodes[peer].addresses[path], news)
+  }
 }
 
 extension SendingFaults.Fault: CustomStringConvertible {
