@@ -9,8 +9,6 @@ package struct Outcome: Sendable {
   /// What the judge has found, excused or not.
   package let findings: [Finding]
   package let fingerprint: UInt64
-  /// The fingerprint of who changed to what and when.
-  package let course: UInt64
   package let transcript: [String]
   /// See `Transcript.changes`.
   package let changes: [String]
@@ -33,7 +31,6 @@ extension Scenario {
         violation: violation,
         findings: [],
         fingerprint: 0,
-        course: 0,
         transcript: [],
         changes: [],
         events: 0,
@@ -47,7 +44,6 @@ extension Scenario {
       violation: world.violation,
       findings: world.judge.findings,
       fingerprint: world.transcript.fingerprint,
-      course: world.transcript.course,
       transcript: world.transcript.lines,
       changes: world.transcript.changes,
       events: world.events,

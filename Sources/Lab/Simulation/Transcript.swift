@@ -14,9 +14,6 @@ package struct Transcript: Sendable {
   package private(set) var lines: [String] = []
   /// The fingerprint of all that happened.
   package private(set) var fingerprint: UInt64 = 0xcbf2_9ce4_8422_2325
-  /// The fingerprint of who changed to what and when: the same before and after a change that changes no behaviour,
-  /// whatever datagrams and texts look like.
-  package private(set) var course: UInt64 = 0xcbf2_9ce4_8422_2325
   /// The states that groups went through.
   private var courses: [Course] = []
   private let keepsLines: Bool
@@ -35,21 +32,17 @@ package struct Transcript: Sendable {
   /// No line follows: what still comes of a moment in which a promise was broken explains nothing.
   mutating func end() { isEnded = true }
 
-  /// Takes something into the fingerprint.
+  /// Mixes a value into the fingerprint.
   mutating func mix(_ value: UInt64) { fingerprint = Self.mixed(fingerprint, value) }
 
-  /// Takes a change of a group's state into the course.
+  /// Records a state transition for `changes`.
   mutating func noteTransition(
     of group: String,
     from former: GroupState,
     to state: GroupState,
     term: UInt64,
-    on host: Int,
-    _ now: Int64
+    on host: Int
   ) {
-    for value in [UInt64(bitPattern: now), UInt64(host), fnv1a(group.utf8), UInt64(state.rawValue), term] {
-      course = Self.mixed(course, value)
-    }
     guard keepsLines, !isEnded else { return }
     let index = courses.lastIndex { $0.host == host && $0.group == group }
     if let index, courses[index].state == former {
@@ -91,7 +84,9 @@ private struct Course {
   private(set) var text: String
 
   init(host: Int, group: String, from state: GroupState) {
-    (self.host, self.group, self.state) = (host, group, state)
+    self.host = host
+    self.group = group
+    self.state = state
     text = "\(Plan.names[host]) \(group): \(state)"
   }
 

@@ -57,8 +57,6 @@ struct Seeds: ParsableCommand {
   @Flag(help: "Take everything from a failing scenario that it fails without.") var shrink = false
   @Flag(help: "Go on after a failure.") var keepGoing = false
 
-  @Flag(help: "Print each seed's course: the same before and after a change that changes no behaviour.")
-  var courses = false
   @OptionGroup var fingerprints: Fingerprints
 
   /// How long nothing is heard of a run that goes well.
@@ -84,7 +82,6 @@ struct Seeds: ParsableCommand {
       let scenario = Swarm.scenario(seed: seed, climate)
       let outcome = scenario.run()
       tally.add(outcome)
-      if courses { print("\(seed) \(String(outcome.course, radix: 16))") }
       fingerprints.show(outcome.fingerprint, of: "seed \(seed), \(climate.rawValue)")
       if let violation = outcome.violation {
         print("seed \(seed): \(violation)")

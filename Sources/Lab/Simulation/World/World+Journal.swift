@@ -17,7 +17,7 @@ extension World {
       violate("Promotion", "\(Plan.names[host]) takes a restart of its database for a promotion")
     }
     guard case .transition(let group, let from, let to, let term, _) = event else { return }
-    transcript.noteTransition(of: group, from: from, to: to, term: term, on: host, now)
+    transcript.noteTransition(of: group, from: from, to: to, term: term, on: host)
     if to == .master { promotions += 1 }
   }
 
