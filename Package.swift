@@ -186,7 +186,7 @@ let package = Package(
 
     // Tools are the command line and the web server.
     tools.library("ConfigText", ["Balancing", "Base", "BGP", "ConfigFile", "Etcd", "Health", "Settings", "VRRP"]),
-    tools.library("KeepalivedImport", ["Base"]),
+    tools.library("KeepalivedImport", ["Base", "Settings"]),
     tools.program(
       "baton",
       [

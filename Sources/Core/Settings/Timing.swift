@@ -53,7 +53,10 @@ package struct Timing: Hashable, Codable, Sendable {
 
   /// The earliest moment, counted from the last heartbeat, at which a backup takes over: the old master's kernel must
   /// have closed the gate by then.
-  package var leaseRunsOut: Duration { lease + Self.kernelTick + .milliseconds(2) }
+  package var leaseRunsOut: Duration { lease + Self.takeoverMargin }
+
+  /// How long a backup waits beyond the lease.
+  package static var takeoverMargin: Duration { kernelTick + .milliseconds(2) }
 
   /// The time between two challenges to a suspect. They do not wait for each other's answers.
   package var challengeSpacing: Duration {

@@ -3,6 +3,8 @@
 
 import Base
 
+import struct Settings.Timing
+
 /// The timers by which a keepalived backup replaces a silent master.
 struct Takeover {
   /// The master's advertisement interval.
@@ -55,20 +57,22 @@ struct HeartbeatChoice {
     else { return nil }
     let pace: Duration = min(shortest, Self.usualInterval)
     interval = pace == Self.usualInterval ? nil : pace
-    // A lease ends 1 % early and counts from the last heartbeat; see "Timeout" in Docs/Design/Detection.md.
-    let patient: Duration = Self.rounded((stall + pace) / 0.99, .up, toMilliseconds: 10)
-    // A standby waits 6 ms beyond the timeout, and the last heartbeat is on average almost half an interval old.
-    let quick: Duration = Self.rounded(outage + pace * 0.45 - .milliseconds(6), .down, toMilliseconds: 1)
-    let least: Duration = Self.rounded(pace * 7 / 4, .up, toMilliseconds: 1)
+    // A lease ends early by the clock drift, and counts from the last heartbeat; see "Timeout" in Docs/Design/Detection.md.
+    let patient = Self.rounded((stall + pace) / (1 - Timing.drift), .up, toMilliseconds: 10)
+    // A standby waits a margin beyond the timeout, and the last heartbeat is on average almost half an interval old.
+    let age: Duration = pace * (Timing.earliest / 2)
+    let quick = Self.rounded(outage + age - Timing.takeoverMargin, .down, toMilliseconds: 1)
+    let least = Self.rounded(Timing(interval: pace).lease, .up, toMilliseconds: 1)
     timeout = max(min(patient, quick, .seconds(100)), least)
   }
 
   /// Beside VRRP the lease must end before a backup takes over, which may be two intervals after a host's death.
   init?(besideVRRP takeovers: [Takeover]) {
     guard let shortest = takeovers.map(\.interval).min() else { return nil }
-    (interval, timeout) = (nil, min(shortest * 2 - .milliseconds(10), .seconds(100)))
-    // Baton waits 1.75 heartbeat intervals in any case.
-    if timeout * 4 <= Self.usualInterval * 7 { return nil }
+    interval = nil
+    timeout = min(shortest * 2 - .milliseconds(10), .seconds(100))
+    // Baton waits for the default lease in any case.
+    if timeout <= Timing(interval: Self.usualInterval).lease { return nil }
   }
 
   private static func rounded(_ time: Duration, _ rule: FloatingPointRoundingRule, toMilliseconds step: Int) -> Duration
