@@ -15,7 +15,7 @@ struct DatabaseChoice {
     "pgbouncer", "pgpool", "odyssey", "proxysql", "maxscale", "mysqlrouter", "keydb-server", "dragonfly", "mongod",
     "sqlservr",
   ]
-  private static let passwordFile: String = "/etc/baton/redis-password"
+  private static let passwordFile = "/etc/baton/redis-password"
 
   /// The API of Patroni, which manages a PostgreSQL cluster. With Raft, it has a second port.
   var patroni: LocalService? {
@@ -59,16 +59,21 @@ struct DatabaseChoice {
       "Patroni does not answer plain HTTP at 127.0.0.1:\(service.port). On each host, set `restapi.listen` to",
       "0.0.0.0:\(service.port) and reload it. If it uses TLS, write `https` and `ca-file` in the probe.",
     ]
-    let url: String = "http://127.0.0.1:\(service.port)/primary"
-    return primary("patroni", "http", url, after: answer?.hasPrefix("HTTP/1.") == true ? [] : steps)
+    let url = "http://127.0.0.1:\(service.port)/primary"
+    return roleProbe(
+      name: "patroni",
+      kind: "http",
+      target: url,
+      after: answer?.hasPrefix("HTTP/1.") == true ? [] : steps
+    )
   }
 
   private func postgresProbe(_ service: LocalService) -> FirstConfiguration.Probe {
-    primary(
-      "postgres",
-      "postgres",
-      "unix:/run/postgresql/.s.PGSQL.\(service.port)",
-      ["user: baton-prober", "database: postgres"],
+    roleProbe(
+      name: "postgres",
+      kind: "postgres",
+      target: "unix:/run/postgresql/.s.PGSQL.\(service.port)",
+      options: ["user: baton-prober", "database: postgres"],
       after: ["Let the probe log in. On the primary, run:", "", "  CREATE ROLE \"baton-prober\" LOGIN;"]
     )
   }
@@ -88,10 +93,10 @@ struct DatabaseChoice {
         "Then, on the primary, run:", "", "  CREATE USER 'baton-prober'@localhost IDENTIFIED WITH auth_socket;",
         "  GRANT SELECT ON performance_schema.replication_connection_status TO 'baton-prober'@localhost;",
       ]
-    return primary(
-      isMariaDB ? "mariadb" : "mysql",
-      "mysql",
-      "unix:\(sockets.first(where: host.hasFile) ?? sockets[0])",
+    return roleProbe(
+      name: isMariaDB ? "mariadb" : "mysql",
+      kind: "mysql",
+      target: "unix:\(sockets.first(where: host.hasFile) ?? sockets[0])",
       after: [
         "Replicas must have `read_only` on. With Galera, write `galera: synced` in the probe too."
       ] + login
@@ -100,32 +105,38 @@ struct DatabaseChoice {
 
   private func redisProbe(_ service: LocalService) -> FirstConfiguration.Probe {
     let endpoint = Endpoint(address: service.loopback ?? LocalService.localhost, port: service.port)
-    let target: String = "\(endpoint)"
+    let target = "\(endpoint)"
     guard service.loopback != nil else {
-      return primary(
-        "redis",
-        "redis",
-        target,
+      return roleProbe(
+        name: "redis",
+        kind: "redis",
+        target: target,
         after: ["On each host, add 127.0.0.1 to `bind` in Redis's configuration."]
       )
     }
     let answer: String? = answer(to: "PING\r\n", at: endpoint)
-    if answer == "+PONG\r\n" { return primary("redis", "redis", target) }
+    if answer == "+PONG\r\n" { return roleProbe(name: "redis", kind: "redis", target: target) }
     // A TLS port answers plain text with an alert, or not at all.
     if answer?.hasPrefix("-") != true {
       let steps: [String] = [
         "Redis does not answer plain text, so the probe asks for its role over TLS, without checking the certificate of 127.0.0.1.",
         "If Redis demands them, add `client-certificate` and `client-key`, or `password-file`. `baton probe redis` tries it.",
       ]
-      return primary("redis", "redis", target, ["tls: true", "verify: false"], after: steps)
+      return roleProbe(
+        name: "redis",
+        kind: "redis",
+        target: target,
+        options: ["tls: true", "verify: false"],
+        after: steps
+      )
     }
     // Such as -LOADING, which passes.
-    guard answer?.hasPrefix("-NOAUTH") == true else { return primary("redis", "redis", target) }
-    return primary(
-      "redis",
-      "redis",
-      target,
-      ["password-file: \(Self.passwordFile)"],
+    guard answer?.hasPrefix("-NOAUTH") == true else { return roleProbe(name: "redis", kind: "redis", target: target) }
+    return roleProbe(
+      name: "redis",
+      kind: "redis",
+      target: target,
+      options: ["password-file: \(Self.passwordFile)"],
       after: ["On each host, write the password of Redis into \(Self.passwordFile), with mode 0600."]
     )
   }
@@ -136,16 +147,16 @@ struct DatabaseChoice {
     return reply.failure == nil ? reply.text : nil
   }
 
-  private func primary(
-    _ name: String,
-    _ key: String,
-    _ target: String,
-    _ options: [String] = [],
+  private func roleProbe(
+    name: String,
+    kind: String,
+    target: String,
+    options: [String] = [],
     after preparation: [String] = []
   ) -> FirstConfiguration.Probe {
     var probe = FirstConfiguration.Probe(
       name: name,
-      key: key,
+      key: kind,
       target: target,
       options: options + FirstConfiguration.Probe.primary
     )
