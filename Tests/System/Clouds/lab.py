@@ -8,7 +8,6 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -19,6 +18,7 @@ from standin import ADDRESS, HOSTS, Cloud
 sys.path.insert(0, str(guide.ROOT / ".build/python-clouds"))
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 import namespaces
+import waiting
 
 PROVIDERS: pathlib.Path = guide.ROOT / "etc/shipped/providers"
 SERVICE: str = """
@@ -39,11 +39,7 @@ def expect(condition: object, problem: str) -> None:
         raise Failed(problem)
 
 
-def wait_for(what: str, condition: Callable[[], object], seconds: float = 60) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        expect(time.monotonic() < deadline, f"waited in vain for {what}")
-        time.sleep(0.2)
+wait_for = waiting.Waiter(Failed, seconds=60, pause=0.2)
 
 
 def run(*command: object, text: str | None = None) -> str:

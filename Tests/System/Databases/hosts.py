@@ -8,12 +8,12 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 import namespaces
+import waiting
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 ADDRESSES = {"alpha": "192.0.2.11", "beta": "192.0.2.12", "gamma": "192.0.2.13", "client": "192.0.2.100"}
@@ -34,18 +34,8 @@ class Failure(Exception):
     """A case cannot go on."""
 
 
-def wait_for(what: str, condition: Callable[[], object], seconds: float = 60, pause: float = 0.1) -> None:
-    if not comes_true(condition, seconds, pause):
-        raise Failure(f"waited {seconds:g} s in vain for {what}")
-
-
-def comes_true(condition: Callable[[], object], seconds: float, pause: float = 0.02) -> bool:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(pause)
-    return True
+wait_for = waiting.Waiter(Failure, seconds=60, pause=0.1)
+comes_true = waiting.comes_true
 
 
 @dataclass

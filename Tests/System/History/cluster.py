@@ -4,13 +4,13 @@ import json
 import os
 import re
 import subprocess
-import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
 import namespaces
+import waiting
 
 LAB = Path(os.environ["LAB"])
 LAB_ID: str = os.environ["LAB_ID"]
@@ -70,11 +70,8 @@ def headline(host: str) -> str:
 
 
 def wait_until(what: str, holds: Callable[[], bool], seconds: float = 30) -> None:
-    deadline = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > deadline:
-            raise StepError(f"not so within {seconds} s: {what}")
-        time.sleep(0.25)
+    if not waiting.comes_true(holds, seconds, pause=0.25):
+        raise StepError(f"not so within {seconds} s: {what}")
 
 
 def wait_for_master(host: str) -> None:

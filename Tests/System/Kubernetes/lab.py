@@ -7,12 +7,11 @@ import re
 import shutil
 import subprocess
 import sys
-import time
-from collections.abc import Callable
 from typing import Any
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 import namespaces
+import waiting
 
 ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[3]
 VIP: str = "192.0.2.10"
@@ -31,11 +30,7 @@ def succeeds(*command: Word) -> bool:
     return subprocess.run(command, capture_output=True, check=False, timeout=120).returncode == 0
 
 
-def wait_for(what: str, condition: Callable[[], object], seconds: float = 30, pause: float = 0.1) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"waited {seconds} s for {what}"
-        time.sleep(pause)
+wait_for = waiting.Waiter(AssertionError, seconds=30, pause=0.1)
 
 
 class Lab:

@@ -9,7 +9,6 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 import urllib.parse
 import urllib.request
 
@@ -18,6 +17,7 @@ sys.path.insert(0, str(ROOT / ".build/python-page"))
 sys.path.append(str(ROOT / "Tests/System"))
 
 import namespaces
+import waiting
 from axe_selenium_python import Axe
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
@@ -51,14 +51,7 @@ def run(*command):
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-def wait_for(what, condition, seconds=20.0):
-    """How long it took until a condition held."""
-    began = time.monotonic()
-    while time.monotonic() - began < seconds:
-        if condition():
-            return time.monotonic() - began
-        time.sleep(0.02)
-    sys.exit(f"Tests/System/Page/run: waited in vain for {what}")
+wait_for = waiting.Waiter(SystemExit, seconds=20, pause=0.02)
 
 
 class Pair:
