@@ -97,10 +97,8 @@ extension RealServer {
   /// A Redis that takes connections, on its endpoint and on the socket `redis` in its directory.
   static func redis(_ more: [String] = []) async throws -> RealServer {
     let server = try await RealServer { directory, endpoint in
-      [
-        "redis-server", "--bind", "\(endpoint.address)", "--port", "\(endpoint.port)", "--unixsocket",
-        directory["redis"], "--dir", directory.path, "--save", "", "--appendonly", "no",
-      ] + more
+      let listeners = ["--bind", "\(endpoint.address)", "--unixsocket", directory["redis"]]
+      return ServerCommand.redis(port: endpoint.port, in: directory.path) + listeners + more
     }
     try server.launch()
     try await server.isReady(for: tcpProbe(server.endpoint))
@@ -117,23 +115,18 @@ extension RealServer {
     prepare: (TemporaryDirectory) throws -> [String] = { _ in [] }
   ) async throws -> RealServer {
     let server = try await RealServer { directory, endpoint in
-      let data = directory["data"]
-      let socket = directory.path
-      let binaries = "PATH=\"$PATH:$(echo /usr/lib/postgresql/*/bin)\""
-      let script = "initdb -D \(data) -U postgres -A trust --auth-host=\(hostAuthentication) --no-sync >/dev/null"
-      let user = ["setpriv", "--reuid", "postgres", "--regid", "postgres", "--clear-groups", "env"]
-      try #require(
-        run(["chown", "postgres", socket]) == 0
-          && run(user + ["sh", "-c", "\(binaries); \(script)"]) == 0,
-        "these tests need postgresql"
+      try Tool.run(["chown", "postgres", directory.path])
+      let command = try ServerCommand.postgres(
+        address: "\(endpoint.address)",
+        port: endpoint.port,
+        in: directory.path,
+        prefix: ["setpriv", "--reuid", "postgres", "--regid", "postgres", "--clear-groups"],
+        hostAuthentication: hostAuthentication
       )
-      let more: [String] = try prepare(directory)
-      return user + [
-        "sh", "-c", "\(binaries); exec \"$@\"", "sh", "postgres", "-D", data, "-c",
-        "listen_addresses=\(endpoint.address)",
-        "-p", "\(endpoint.port)", "-k", socket, "-c", "fsync=off", "-c", "max_connections=3", "-c",
-        "superuser_reserved_connections=\(reserved)", "-c", "max_wal_senders=0",
-      ] + more
+      let limits = [
+        "-c", "max_connections=3", "-c", "superuser_reserved_connections=\(reserved)", "-c", "max_wal_senders=0",
+      ]
+      return try command + limits + prepare(directory)
     }
     try server.launch()
     return server
@@ -142,30 +135,13 @@ extension RealServer {
   /// A name server for example.org that has been started.
   static func unbound(_ more: [String] = []) async throws -> RealServer {
     let server = try await RealServer { directory, endpoint in
-      try directory.write(
-        """
-        server:
-          interface: \(endpoint.address)@\(endpoint.port)
-          do-daemonize: no
-          use-syslog: no
-          chroot: ""
-          username: ""
-          pidfile: ""
-          num-threads: 1
-          access-control: 127.0.0.0/8 allow
-          module-config: "iterator"
-          local-zone: "example.org." static
-          local-data: "www.example.org. A 192.0.2.1"
-          local-data: "www.example.org. AAAA 2001:db8::1"
-          local-zone: "example.net." refuse
-          \(more.joined(separator: "\n  "))
-        remote-control:
-          control-enable: no
-
-        """,
-        to: "unbound.conf"
+      let lines = [#"local-data: "www.example.org. AAAA 2001:db8::1""#, #"local-zone: "example.net." refuse"#] + more
+      return try ServerCommand.unbound(
+        address: "\(endpoint.address)",
+        port: endpoint.port,
+        in: directory.path,
+        adding: lines
       )
-      return [try Tool.copy("unbound", into: directory.path), "-d", "-p", "-c", directory["unbound.conf"]]
     }
     try server.launch()
     return server

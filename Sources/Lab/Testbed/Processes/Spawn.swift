@@ -8,15 +8,17 @@ import CLinux
 import Glibc
 
 /// Starts programs found on the PATH.
-enum Spawn {
-  /// Starts a program in a process group of its own.
+package enum Spawn {
+  /// Starts a program.
   ///
   /// - Parameters:
   ///   - arguments: The program and its arguments.
   ///   - descriptors: What become its standard input, output and error; nil is /dev/null.
-  static func start(
+  ///   - leadsGroup: Whether it gets a process group of its own.
+  package static func start(
     _ arguments: [String],
-    descriptors: (input: Int32?, output: Int32?, error: Int32?)
+    descriptors: (input: Int32?, output: Int32?, error: Int32?),
+    leadsGroup: Bool = true
   ) throws(DrillError) -> pid_t {
     var actions = posix_spawn_file_actions_t()
     posix_spawn_file_actions_init(&actions)
@@ -43,7 +45,7 @@ enum Spawn {
     posix_spawnattr_setpgroup(&attributes, 0)
     posix_spawnattr_setflags(
       &attributes,
-      Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP)
+      Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (leadsGroup ? POSIX_SPAWN_SETPGROUP : 0))
     )
 
     var vector: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]

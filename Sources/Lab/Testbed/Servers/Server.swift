@@ -58,7 +58,7 @@ package enum Server: String, CaseIterable, Sendable {
       case .grpc: ["python3"]
       }
     if let missing = programs.first(where: { Tool.find($0) == nil }) { return "\(missing) is not installed" }
-    if self == .postgres, Self.postgresDirectory == nil { return "postgresql is not installed" }
+    if self == .postgres, ServerCommand.postgresDirectory == nil { return "postgresql is not installed" }
     if self == .grpc, Self.pythonModules == nil { return "grpcio-health-checking is not installed" }
     return nil
   }
@@ -90,15 +90,9 @@ package enum Server: String, CaseIterable, Sendable {
       try Certificate.make(in: directory, lasting: .seconds(30 * 86_400))
       try Files.write(haproxyConfiguration(in: directory), to: directory + "/haproxy.cfg")
       return ["haproxy", "-q", "-db", "-f", directory + "/haproxy.cfg"]
-    case .redis:
-      return [
-        "redis-server", "--port", "\(port)", "--dir", directory, "--save", "", "--appendonly", "no", "--protected-mode",
-        "no",
-      ]
+    case .redis: return ServerCommand.redis(port: port, in: directory) + ["--protected-mode", "no"]
     case .postgres: return try postgresCommand(in: directory)
-    case .unbound:
-      try Files.write(unboundConfiguration, to: directory + "/unbound.conf")
-      return [try Tool.copy("unbound", into: directory), "-d", "-p", "-c", directory + "/unbound.conf"]
+    case .unbound: return try ServerCommand.unbound(address: "127.0.0.1", port: port, in: directory)
     case .grpc:
       return [
         "env", "PYTHONPATH=\(Self.pythonModules ?? "")", "GRPC_VERBOSITY=NONE", "python3", "-c", ServerPrograms.grpc,
@@ -111,11 +105,6 @@ package enum Server: String, CaseIterable, Sendable {
   static let briefly: Duration = .seconds(30)
 
   // MARK: - What they need
-
-  private static var postgresDirectory: String? {
-    Files.names(in: "/usr/lib/postgresql").map { "/usr/lib/postgresql/\($0)/bin" }
-      .last { access($0 + "/postgres", X_OK) == 0 }
-  }
 
   /// Where etc/dev/install-dependencies puts Python's modules: `.build/python`. The programs are two directories
   /// deeper; tests run in the one above.
@@ -132,19 +121,16 @@ package enum Server: String, CaseIterable, Sendable {
   /// PostgreSQL refuses to run as root and its files are in a directory that is closed to all others: in a user
   /// namespace without a mapping it is still the owner, and not root.
   private func postgresCommand(in directory: String) throws(DrillError) -> [String] {
-    guard let binaries = Self.postgresDirectory else { throw DrillError("find", "postgresql", "not installed") }
-    let data = directory + "/data"
-    if access(data, F_OK) != 0 {
-      try Tool.run([
-        "unshare", "--user", binaries + "/initdb", "-D", data, "-U", "postgres", "-A", "trust", "--no-sync",
-      ])
-      try Files.write("host all all samenet trust\n", to: data + "/pg_hba.conf", appending: true)
-    }
-    return [
-      "unshare", "--user", binaries + "/postgres", "-D", data, "-p", "\(port)", "-k", directory, "-c", "fsync=off",
-      "-c",
-      "listen_addresses=0.0.0.0", "-c", "logging_collector=off", "-c", "log_min_messages=panic",
-    ]
+    let rules = directory + "/data/pg_hba.conf"
+    let isNew = access(rules, F_OK) != 0
+    let command = try ServerCommand.postgres(
+      address: "0.0.0.0",
+      port: port,
+      in: directory,
+      prefix: ["unshare", "--user"]
+    )
+    if isNew { try Files.write("host all all samenet trust\n", to: rules, appending: true) }
+    return command + ["-c", "logging_collector=off", "-c", "log_min_messages=panic"]
   }
 
   /// Further directives for two blocks of nginx's configuration.
@@ -213,26 +199,6 @@ package enum Server: String, CaseIterable, Sendable {
     frontend service
       bind 0.0.0.0:\(port) ssl crt \(directory)/certificate.both
       http-request return status 200 content-type text/plain string "well"
-
-    """
-  }
-
-  private var unboundConfiguration: String {
-    """
-    server:
-      interface: 127.0.0.1@\(port)
-      do-daemonize: no
-      use-syslog: no
-      chroot: ""
-      username: ""
-      pidfile: ""
-      num-threads: 1
-      access-control: 127.0.0.0/8 allow
-      module-config: "iterator"
-      local-zone: "example.org." static
-      local-data: "www.example.org. A 192.0.2.1"
-    remote-control:
-      control-enable: no
 
     """
   }
