@@ -57,7 +57,7 @@ extension BatonTests {
         #expect(group.state == .fault)
         #expect(group.reason == Reason.handedOverTo(node: "beta", cause: .probe).description)
         let probe = try #require(group.probes.first)
-        #expect(probe.verdict == .passing && probe.peers?.verdict == .failing && probe.peers?.rule == "either")
+        #expect(probe.verdict == .passing && probe.peers?.verdict == .failing && probe.peers?.rule == .either)
         #expect(words(on: alpha, pair) == ["connection refused"])
         #expect(probe.peers?.found.map(\.node) == ["beta"])
         let found = pair.group(on: beta)?.nodes.first { $0.node == alpha.name }?.found
