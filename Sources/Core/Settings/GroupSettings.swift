@@ -1,5 +1,6 @@
 // What the configuration says of one group.
 
+import BGP
 import Balancing
 import Base
 import Health
@@ -15,7 +16,7 @@ package enum Safety: String, Hashable, Codable, Sendable, CaseIterable {
 
 /// What a master does about another host that has one of its addresses.
 package enum ConflictRule: String, Hashable, Sendable, CaseIterable, Codable {
-  /// It goes on, and says so.
+  /// It stays master and reports the conflict.
   case keep
   /// It gives the group up, and tries again later.
   case yield
@@ -29,12 +30,12 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var virtualAddresses: [VirtualAddress]
   /// Those of them that count as served even while their interfaces have no carrier.
   package var untracked: Set<VirtualAddress> = []
-  /// What a host has besides them while it has any: routes, and rules that say who goes by them.
+  /// The routes and policy rules that are installed with the VIPs.
   package var routes: [VirtualRoute] = []
   package var rules: [VirtualRule] = []
-  /// What the host that has the addresses spreads over other servers.
+  /// The virtual services that the master balances over real servers.
   package var services: [ServiceSpecification] = []
-  /// Those of the addresses whose network is never reached through their interface on their account.
+  /// The VIPs that are added with `noprefixroute`.
   package var withoutPrefixRoute: Set<VirtualAddress> = []
   /// The labels of the IPv4 VIPs that have one.
   package var labels: [VirtualAddress: String] = [:]
@@ -48,7 +49,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var preemptDelay: Duration
   /// The probes of the local service.
   package var probes: [ProbeSpecification]
-  /// What must hold among probes; nil when each speaks for itself.
+  /// The `require` rule over the probes; nil if each probe counts alone.
   package var rule: ProbeRule?
   /// Applies when the master's service is unhealthy and no live node is eligible.
   package var whenAllFail: WhenAllFail = .keep
@@ -66,7 +67,10 @@ package struct GroupSettings: Hashable, Codable, Sendable {
     let preempt: Bool
     let whenAllFail: WhenAllFail
 
-    package init(preempt: Bool, whenAllFail: WhenAllFail) { (self.preempt, self.whenAllFail) = (preempt, whenAllFail) }
+    package init(preempt: Bool, whenAllFail: WhenAllFail) {
+      self.preempt = preempt
+      self.whenAllFail = whenAllFail
+    }
   }
   /// How VRRP elects the master, in place of the nodes; nil where they do.
   package var vrrp: RouterSettings?
@@ -77,14 +81,14 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var safety = Safety.available
   package var isSafetyDefault = false
   /// Whether TCP connections are to be reset when the addresses have moved.
-  package var resetsConnections: Bool = true
+  package var resetsConnections = true
   /// How long a takeover is provisional, so that a master that was only away gets the group back; zero for not at all.
   package var rideThrough: Duration = .zero
   /// Whether the file leaves `rideThrough` to its default, so that its fingerprint is that of earlier releases.
   package var isRideThroughDefault = true
   /// The share of the time in which the VIPs should be served, in percent; nil for none. It decides nothing.
   package var availabilityTarget: Double?
-  /// The programs that hear of changes or are asked before them.
+  /// The programs that run before or after a change of state.
   package var hooks: [Hook: HookCommand] = [:]
   package var runHooks: RunHooks = .atOnce
 
@@ -114,7 +118,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
 
   /// Whether only the host of a database's primary may have the addresses.
   package var followsPrimary: Bool { probes.need(under: rule) { $0.role == .primary } }
-  /// Whether a master that has served longer stays when it meets a better one: taking back is off, or has to wait.
+  /// Whether a master that has served longer stays when it meets a better one: failback is off, or has to wait.
   package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
   /// Routes and rules, in the order in which they are added.
   package var routing: [RoutingEntry] { routes.map(RoutingEntry.route) + rules.map(RoutingEntry.rule) }
@@ -122,7 +126,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package func virtualInterface(of address: VirtualAddress) -> VirtualInterface? {
     delivery.virtualMAC?.interface(of: address)
   }
-  /// All that a host has with the addresses.
+  /// Everything that is installed with the VIPs.
   package var resources: [RoutingEntry] {
     virtualAddresses.compactMap(virtualInterface).uniqued().map(RoutingEntry.interface) + routing
       + services.flatMap(\.traffic).map(RoutingEntry.service)
@@ -137,4 +141,48 @@ package struct GroupSettings: Hashable, Codable, Sendable {
 
   /// The most probes a group may have: a heartbeat carries four bits for each in one 64-bit word.
   package static let maximumProbes = 16
+}
+
+extension GroupSettings {
+  /// The settings that must be equal on all nodes. A new one is an `OptionalField`, so that older files keep their
+  /// fingerprints. The order of probes counts, because a heartbeat lists their verdicts by position.
+  func fingerprintFields(among nodes: [NodeSettings]) -> Fields {
+    let labelFields: [Fields] = labels.map { Fields($0.key, $0.value) }
+    return Fields(
+      name,
+      virtualAddresses,
+      Unordered(zip(nodes, priorities).map { Fields($0.name, $1) }),
+      formerPolicy?.preempt ?? preempt,
+      preemptDelay,
+      probes,
+      rule,
+      (formerPolicy?.whenAllFail ?? whenAllFail).rawValue,
+      Unordered(hooks.map { Fields($0.key.rawValue, $0.value) }),
+      OptionalField("safety", safety.rawValue, isUsed: safety != .available && !isSafetyDefault),
+      OptionalField("vrrp", vrrp?.canonical ?? [], isUsed: vrrp != nil),
+      OptionalField("on-conflict", delivery.onConflict.rawValue, isUsed: delivery.onConflict != .keep),
+      OptionalField("announce", delivery.announcement, isUsed: delivery.announcement != AnnouncementSettings()),
+      OptionalField("direct-return", true, isUsed: delivery.isDirectReturn),
+      OptionalField("reset-connections", false, isUsed: !resetsConnections),
+      OptionalField("drain", delivery.drainOrOverlap ?? .zero, isUsed: delivery.drainOrOverlap != nil),
+      OptionalField("ride-through", rideThrough, isUsed: !isRideThroughDefault),
+      OptionalField("run-hooks", runHooks.rawValue, isUsed: runHooks != .atOnce),
+      OptionalField("health-port", Int(delivery.healthPort ?? 0), isUsed: delivery.healthPort != nil),
+      OptionalField("track", Unordered(Array(untracked)), isUsed: !untracked.isEmpty),
+      OptionalField("routing", routing.map(\.description), isUsed: !routing.isEmpty),
+      OptionalField("services", Unordered(services), isUsed: !services.isEmpty),
+      OptionalField(
+        "prefix-route",
+        Unordered(Array(withoutPrefixRoute)),
+        isUsed: !withoutPrefixRoute.isEmpty
+      ),
+      OptionalField("label", Unordered(labelFields), isUsed: !labels.isEmpty),
+      OptionalField("preferred", Unordered(Array(preferred)), isUsed: !preferred.isEmpty),
+      OptionalField("virtual-mac", delivery.virtualMAC?.description ?? "", isUsed: delivery.virtualMAC != nil),
+      OptionalField("mode", "anycast", isUsed: delivery.isAnycast),
+      OptionalField("bgp", delivery.bgp?.communities.map(\.description) ?? [], isUsed: delivery.bgp != nil),
+      OptionalField("provider", delivery.provider, isUsed: delivery.provider != nil),
+      OptionalField("handover-only", handoverOnly.sorted(), isUsed: !handoverOnly.isEmpty)
+    )
+  }
 }

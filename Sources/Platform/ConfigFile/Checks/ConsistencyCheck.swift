@@ -5,7 +5,7 @@
 import Base
 import Settings
 
-/// Compares the parts of a draft with each other and makes settings of it.
+/// Compares the parts of a draft with each other.
 struct ConsistencyCheck {
   let draft: Draft
   let diagnostics: DiagnosticCollector
@@ -15,8 +15,8 @@ struct ConsistencyCheck {
   /// The tick to which the kernel counts a lease.
   let tick: Duration
 
-  /// The settings; nil when something is wrong, which has been reported then.
-  func settings() -> ClusterSettings? {
+  /// Reports every inconsistency. Returns the index of this node, or nil if the file has errors.
+  func check() -> Int? {
     let here = here()
     checkPaths()
     draft.nodes.forEach(checkBind)
@@ -37,48 +37,19 @@ struct ConsistencyCheck {
     SafetyCheck(draft: draft, diagnostics: diagnostics).check()
     DatabaseCheck(draft: draft, diagnostics: diagnostics).check()
     DrainCheck(draft: draft, diagnostics: diagnostics).check()
-    RideThroughCheck(draft: draft, diagnostics: diagnostics).check(group)
+    RideThroughCheck(draft: draft, diagnostics: diagnostics).check(GroupBuilder(draft: draft).settings(of:))
     HealthPortCheck(draft: draft, diagnostics: diagnostics).check()
     ModeCheck(draft: draft, diagnostics: diagnostics).check()
     ProviderCheck(draft: draft, diagnostics: diagnostics).check()
-    let speakers = SpeakerCheck(draft: draft, diagnostics: diagnostics)
-    speakers.check()
-    guard let cluster = draft.cluster, let here, !diagnostics.hasErrors else { return nil }
-    let nodes = draft.nodes.map { node in
-      var settings = NodeSettings(
-        name: node.name.value,
-        addresses: node.addresses?.map(\.value) ?? [],
-        bind: node.bind.map(\.value)
-      )
-      settings.isWitness = node.role?.value == .witness
-      settings.interfaces = Dictionary(node.interfaces.map { ($0.name.value, $0.own) }, uniquingKeysWith: { $1 })
-      return settings
-    }
-    var settings = ClusterSettings(
-      cluster: cluster,
-      interval: draft.heartbeat.interval?.value ?? ClusterSettings.defaultInterval,
-      port: draft.heartbeat.port ?? ClusterSettings.defaultPort,
-      nodes: nodes,
-      here: here,
-      groups: draft.groups.map { group($0).renamingInterfaces(nodes[here].ownName) }
-    )
-    settings.arbiter = draft.arbiter.map { arbiter in
-      ArbiterSettings(prefix: arbiter.prefix(of: cluster), onLoss: draft.arbiterLoss?.value ?? .keep)
-    }
-    settings.timeout = draft.heartbeat.timeout?.value
-    settings.isGated = draft.gate
-    settings.pingsVIP = draft.heartbeat.pingsVIP?.value ?? true
-    settings.startupDelay = draft.startupDelay
-    settings.carrierDelay = draft.carrierDelay
-    settings.bgp = speakers.speaker(of: draft.nodes[here])
-    settings.serviceSync = draft.connectionSync.flatMap { settings.serviceSync(on: settings.node.ownName(of: $0)) }
-    return settings
+    SpeakerCheck(draft: draft, diagnostics: diagnostics).check()
+    return diagnostics.hasErrors ? nil : here
   }
 
   /// Without a gate, a host whose agent is dead answers pings too.
   private func checkPing() {
     guard let ping = draft.heartbeat.pingsVIP, ping.value, !diagnostics.hasErrors else { return }
-    let hasUse: Bool = draft.groups.contains { group($0).isPingable }
+    let builder = GroupBuilder(draft: draft)
+    let hasUse: Bool = draft.groups.contains { builder.settings(of: $0).isPingable }
     guard !draft.gate || !hasUse else { return }
     diagnostics.warning(
       at: ping.position,
@@ -112,44 +83,6 @@ struct ConsistencyCheck {
         + "time in ticks of \(DurationText.format(tick))",
       "use \(enough.map(DurationText.format) ?? "a longer interval") or more, or `gate: off`"
     )
-  }
-
-  private func group(_ group: DraftGroup) -> GroupSettings {
-    var settings = GroupSettings(
-      name: group.name.value,
-      virtualAddresses: group.virtualAddresses.map(\.value),
-      priorities: draft.nodes.map { node in
-        group.priorities?.first { $0.node.value == node.name.value }?.value
-      },
-      preempt: group.preempt,
-      preemptDelay: group.preemptDelay?.value ?? .zero,
-      probes: group.probes.map(\.specification)
-    )
-    settings.safety = (group.safety ?? draft.safety)?.value ?? draft.defaultSafety
-    settings.isSafetyDefault = group.safety == nil && draft.safety == nil
-    settings.untracked = group.untracked
-    settings.labels = group.labels
-    settings.preferred = group.preferred
-    settings.withoutPrefixRoute = Set(group.prefixRoutes.filter { !$0.value }.keys)
-    settings.routes = group.routes.map(\.value)
-    settings.rules = group.rules.map(\.value)
-    settings.services = group.services.map(\.specification)
-    settings.delivery = group.delivery
-    settings.vrrp = group.router
-    settings.rule = group.rule
-    settings.whenAllFail = group.whenAllFail
-    settings.resetsConnections = group.resetsConnections
-    settings.availabilityTarget = group.availabilityTarget
-    settings.hooks = group.hooks
-    settings.runHooks = group.runHooks?.value ?? .atOnce
-    settings.handoverOnly = Set(group.mode.handoverOnly.map(\.value))
-    if !settings.supports(.quorum) { (settings.safety, settings.isSafetyDefault) = (.available, true) }
-    if !settings.supports(.keepUnhealthy) { settings.whenAllFail = .drop }
-    settings.applyRoleDefaults(group)
-    let isHarmless: Bool = settings.mayMoveTwice && settings.obstacleToRideThrough(isGated: draft.gate) == nil
-    settings.rideThrough = group.rideThrough?.value ?? (isHarmless ? GroupSettings.defaultRideThrough : .zero)
-    settings.isRideThroughDefault = group.rideThrough == nil
-    return settings
   }
 
   // MARK: Which node this is

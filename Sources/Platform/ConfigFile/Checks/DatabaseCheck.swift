@@ -28,7 +28,7 @@ struct DatabaseCheck {
   private func checkPrimary(_ group: DraftGroup) {
     let probes: [ProbeSpecification] = group.probes.map(\.specification)
     guard !group.mode.isAnycast, probes.need(under: group.rule, { $0.role == .primary }) else { return }
-    let follows: String = "group \(quoted(group.name.value)) follows a database's primary"
+    let follows = "group \(quoted(group.name.value)) follows a database's primary"
     if let position = group.whenAllFailPosition, group.whenAllFail == .keep {
       diagnostics.warning(
         at: position,
@@ -40,7 +40,7 @@ struct DatabaseCheck {
       (group.preempt ? [("preempt", group.preemptPosition), ("preempt-delay", group.preemptDelay?.position)] : [])
       + group.probes.map { ("weight", $0.weightPosition) }
     for case (let key, let position?) in ranking {
-      let message: String = "`\(key)` has no effect: \(follows), so priorities never move it"
+      let message = "`\(key)` has no effect: \(follows), so priorities never move it"
       let wayOut: String = key == "weight" ? "write `on-failure: ignore` in its place" : "remove it"
       if probes.askRolesOnlyOfRedis {
         diagnostics.warning(at: position, message, wayOut)
@@ -67,25 +67,4 @@ struct DatabaseCheck {
       wayOut
     )
   }
-}
-
-extension GroupSettings {
-  /// A group that needs a role does not stay with a server that has lost it, and priorities do not choose between primaries.
-  mutating func applyRoleDefaults(_ group: DraftGroup) {
-    guard supports(.preemption), probes.need(under: rule, \.asksRole) else { return }
-    if probes.askRolesOnlyOfRedis { formerPolicy = FormerPolicy(preempt: preempt, whenAllFail: whenAllFail) }
-    if group.whenAllFailPosition == nil { whenAllFail = .drop }
-    if followsPrimary { preempt = false }
-  }
-}
-
-extension ProbeSpecification.Kind {
-  /// 0.1.0 could ask only Redis for its role. Such files must go on starting, with the same fingerprint.
-  var asksRoleOfRedis: Bool {
-    if case .redis = self { asksRole } else { false }
-  }
-}
-
-extension [ProbeSpecification] {
-  fileprivate var askRolesOnlyOfRedis: Bool { allSatisfy { !$0.kind.asksRole || $0.kind.asksRoleOfRedis } }
 }

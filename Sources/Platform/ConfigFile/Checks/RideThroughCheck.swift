@@ -8,7 +8,7 @@ struct RideThroughCheck {
   let draft: Draft
   let diagnostics: DiagnosticCollector
 
-  private static let removal: String = "remove it; with `heartbeat.timeout`, a shorter hiccup moves nothing"
+  private static let removal = "remove it; with `heartbeat.timeout`, a shorter hiccup moves nothing"
 
   func check(_ settings: (DraftGroup) -> GroupSettings) {
     for group in draft.groups {
@@ -18,10 +18,10 @@ struct RideThroughCheck {
       {
         diagnostics.error(at: written.position, "`ride-through` in group \(name): \(cause)", Self.removal)
       }
-      if let written = group.runHooks, written.value == .whenFinal,
+      if let written = group.values["run-hooks"], settings(group).runHooks == .whenFinal,
         let refusal = refusalOfWaitingHooks(in: settings(group))
       {
-        let message: String = "`run-hooks: when-final` in group \(name) \(refusal.cause)"
+        let message = "`run-hooks: when-final` in group \(name) \(refusal.cause)"
         diagnostics.error(at: written.position, message, refusal.remedy)
       }
     }
@@ -37,7 +37,7 @@ struct RideThroughCheck {
       )
     }
     guard group.rideThrough == .zero else { return nil }
-    let setting: String = "set `ride-through: \(DurationText.format(GroupSettings.defaultRideThrough))`"
+    let setting = "set `ride-through: \(DurationText.format(GroupSettings.defaultRideThrough))`"
     guard group.isRideThroughDefault else {
       return ("needs ride-through, which `ride-through: 0s` turns off", "\(setting), or remove `run-hooks`")
     }

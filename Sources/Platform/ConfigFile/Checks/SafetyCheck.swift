@@ -3,20 +3,6 @@
 import Base
 import Settings
 
-extension Draft {
-  /// The kernel counts a lease in whole ticks. At 5 ms what is left of one is at times shorter than the way to the voters and back.
-  static let shortestQuorum: Duration = .milliseconds(10)
-
-  /// Quorum with an arbiter, or where a majority survives the loss of a node and the number of nodes is odd.
-  var defaultSafety: Safety {
-    // An arbiter has no effect without a quorum.
-    if arbiter != nil { return .quorum }
-    let interval = heartbeat.interval?.value ?? ClusterSettings.defaultInterval
-    return nodes.count >= 3 && !nodes.count.isMultiple(of: 2) && gate && interval >= Self.shortestQuorum
-      ? .quorum : .available
-  }
-}
-
 /// Compares what is asked for with the nodes that there are.
 struct SafetyCheck {
   let draft: Draft

@@ -4,25 +4,6 @@ import Base
 import Settings
 import VRRP
 
-extension DraftGroup {
-  var speaksVRRP: Bool { electionProtocol?.value == .vrrp }
-
-  /// How it speaks VRRP; nil when it does not.
-  var router: RouterSettings? {
-    guard speaksVRRP, let virtualRouter else { return nil }
-    var router = RouterSettings(number: virtualRouter.value)
-    router.version = vrrp?.value.version?.value ?? router.version
-    router.interval = vrrp?.value.interval?.value ?? router.interval
-    router.password = vrrp?.value.password.map { Password($0.value) }
-    router.peers = vrrp?.value.peers ?? []
-    router.checksum = vrrp?.value.checksum ?? router.checksum
-    router.interface = vrrp?.value.interface?.value
-    router.multicastGroup = vrrp?.value.multicastGroup?.value
-    router.unadvertised = unadvertised.map(\.value.address)
-    return router
-  }
-}
-
 /// Checks the groups whose master VRRP elects.
 struct VRRPCheck {
   let draft: Draft

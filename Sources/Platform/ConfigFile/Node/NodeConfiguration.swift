@@ -1,7 +1,7 @@
 // One YAML file, the same on every node, becomes typed values. Either the whole file is right and there is a
 // `NodeConfiguration`, or there is none and every mistake is listed: nothing in between can reach a running daemon.
 //
-// text ─ YAMLComposer ─► YAMLNode ─ readers ─► Draft ─ ConsistencyCheck ─► Settings ─ Advice ─► NodeConfiguration
+// text ─ YAMLComposer ─► YAMLNode ─ readers ─► Draft ─ ConsistencyCheck, ConfigurationBuilder, Advice ─► NodeConfiguration
 
 import BGP
 import Base
@@ -114,27 +114,17 @@ extension NodeConfiguration {
     let diagnostics = DiagnosticCollector(file: fileName)
     guard let draft = readDraft(bytes, diagnostics) else { throw diagnostics.publicWords.marking(diagnostics.errors) }
     let check = ConsistencyCheck(draft: draft, diagnostics: diagnostics, hostName: hostName, asNode: node, tick: tick)
-    guard let settings = check.settings(), let keyFile = draft.keyFile, !diagnostics.hasErrors else {
+    guard let here = check.check(),
+      var configuration = ConfigurationBuilder(draft: draft, diagnostics: diagnostics, here: here).build()
+    else {
       throw diagnostics.publicWords.marking(diagnostics.errors)
     }
+    let settings: ClusterSettings = configuration.settings
     Advice(draft: draft, settings: settings, diagnostics: diagnostics, hostName: node == nil ? hostName : nil).give()
     if let network {
       HostAdvice(draft: draft, settings: settings, diagnostics: diagnostics, network: network).give()
     }
-    var configuration = NodeConfiguration(
-      settings: settings,
-      keyFile: ConfigurationText.resolve(keyFile, besides: fileName),
-      realtime: draft.realtime,
-      controlGroup: draft.control.group,
-      warnings: diagnostics.sorted
-    )
-    configuration.probesAtOnce = draft.probesAtOnce
-    configuration.etcd = draft.arbiter?.etcd
-    configuration.places = draft.places
-    configuration.speakers = draft.nodes.map(SpeakerCheck(draft: draft, diagnostics: diagnostics).speaker)
-    if let file: String = draft.control.actionTokenFile, !settings.node.isWitness {
-      configuration.actionTokenFile = ConfigurationText.resolve(file, besides: fileName)
-    }
+    configuration.warnings = diagnostics.sorted
     return configuration
   }
 

@@ -4,7 +4,8 @@ import Base
 import Health
 
 enum WhenFullKey {
-  private static let name: String = "when-full"
+  static let name = "when-full"
+  static let release = Version(0, 5, 0)
 
   /// Reads the key of a probe, and reports it where it cannot work.
   static func read(_ map: MappingReader, of kind: ProbeSpecification.Kind?, peers: PeerRule?, hasVIPs: Bool)

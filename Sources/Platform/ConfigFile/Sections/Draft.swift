@@ -30,7 +30,7 @@ struct Draft {
   var nodes: [DraftNode]
   var groups: [DraftGroup]
 
-  /// Where a quorum is asked for in words.
+  /// Where the file says `safety: quorum`.
   var quorumPositions: [SourcePosition] {
     ([safety] + groups.map(\.safety)).compactMap { $0 }.filter { $0.value == .quorum }.map(\.position)
   }
@@ -64,9 +64,12 @@ struct DraftNode {
   var bind: [Located<IPAddress>] = []
   /// What the host calls interfaces that the groups name otherwise.
   var interfaces: [DraftInterface] = []
-  /// What it is there for, when the file says so.
   var role: Located<Role>?
   var bgp: DraftBGP?
+
+  var interfaceNames: [String: String] {
+    Dictionary(interfaces.map { ($0.name.value, $0.own) }, uniquingKeysWith: { $1 })
+  }
 
   enum Role: String {
     case witness
@@ -88,7 +91,7 @@ struct DraftGroup {
   var untracked: Set<VirtualAddress>
   /// The VIPs that VRRP advertisements omit.
   var unadvertised: [Located<VirtualAddress>] = []
-  /// What each address says of the route to its network, where it says something.
+  /// The `prefix-route` of each VIP that has the key.
   var prefixRoutes: [VirtualAddress: Bool] = [:]
   var labels: [VirtualAddress: String] = [:]
   /// The IPv6 VIPs that are not deprecated.
@@ -97,11 +100,11 @@ struct DraftGroup {
   var rules: [Located<VirtualRule>] = []
   var services: [DraftService] = []
   var virtualMAC: Located<DraftVirtualMAC>?
-  /// The number of the virtual router that the group is for others.
+  /// The VRID.
   var virtualRouter: Located<UInt8>?
-  /// Whether the file says nothing of it, readable or not.
+  /// Whether `virtual-router` is absent, as opposed to unreadable.
   var isWithoutVirtualRouter = true
-  /// Nil when there is none to speak of.
+  /// Nil if `priority` is absent or unreadable.
   var priorities: [DraftPriority]?
   var mode: ModeKeys
   var electionProtocol: Located<ElectionProtocol>?
@@ -122,10 +125,11 @@ struct DraftGroup {
   var drain: Located<Duration>?
   var rideThrough: Located<Duration>?
   var healthPort: Located<UInt16>?
-  var availabilityTarget: Double?
   var provider: DraftProvider?
-  var hooks: [Hook: HookCommand]
-  var runHooks: Located<GroupSettings.RunHooks>?
+  /// The values that the rows of `GroupKeys` have read, by key.
+  var values: [String: Located<SettingWriter<GroupSettings>>]
+
+  var withoutPrefixRoute: Set<VirtualAddress> { Set(prefixRoutes.filter { !$0.value }.keys) }
 }
 
 /// One entry of `priority:`.

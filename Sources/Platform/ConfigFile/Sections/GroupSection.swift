@@ -5,12 +5,15 @@ import Settings
 
 extension Reader where Value == [DraftGroup] {
   static var groups: Reader {
-    named("group", count: 1...Int.max, example: "web: { virtual-addresses: [ … ], priority: { … } }") { .group($0) }
+    let keys = GroupKeys.table
+    return named("group", count: 1...Int.max, example: "web: { virtual-addresses: [ … ], priority: { … } }") {
+      .group($0, keys)
+    }
   }
 }
 
 extension Reader where Value == DraftGroup {
-  fileprivate static func group(_ name: Located<String>) -> Reader {
+  fileprivate static func group(_ name: Located<String>, _ keys: KeyTable<DraftGroup, GroupSettings>) -> Reader {
     section("a group's settings", example: "{ virtual-addresses: [192.0.2.10/24 on eth0], priority: { alpha: 200 } }") {
       map in
       let interface = map.optional("interface", .interface)
@@ -63,10 +66,8 @@ extension Reader where Value == DraftGroup {
         drain: map.located("drain", .duration(in: .seconds(1) ... .seconds(3_600))),
         rideThrough: map.located("ride-through", .duration(in: .zero ... .seconds(60))),
         healthPort: map.located("health-port", .healthPort),
-        availabilityTarget: map.optional("availability-target", .percentage),
         provider: provider,
-        hooks: map.optional("hooks", .hooks) ?? [:],
-        runHooks: map.located("run-hooks", .runHooks)
+        values: keys.read(map)
       )
     }
   }
@@ -164,9 +165,9 @@ private struct DraftAddress {
   /// Whether its network is reached through its interface; nil when the file does not say so.
   var hasPrefixRoute: Bool?
   /// Whether VRRP's advertisements name it.
-  var isAdvertised: Bool = true
+  var isAdvertised = true
   var label: String?
-  var isPreferred: Bool = false
+  var isPreferred = false
 }
 
 extension Reader where Value == [DraftAddress] {

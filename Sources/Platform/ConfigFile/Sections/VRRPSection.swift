@@ -79,3 +79,22 @@ extension Reader where Value == DraftVRRP {
     }
   }
 }
+
+extension DraftGroup {
+  var speaksVRRP: Bool { electionProtocol?.value == .vrrp }
+
+  /// Nil unless the group uses VRRP.
+  var router: RouterSettings? {
+    guard speaksVRRP, let virtualRouter else { return nil }
+    var router = RouterSettings(number: virtualRouter.value)
+    router.version = vrrp?.value.version?.value ?? router.version
+    router.interval = vrrp?.value.interval?.value ?? router.interval
+    router.password = vrrp?.value.password.map { Password($0.value) }
+    router.peers = vrrp?.value.peers ?? []
+    router.checksum = vrrp?.value.checksum ?? router.checksum
+    router.interface = vrrp?.value.interface?.value
+    router.multicastGroup = vrrp?.value.multicastGroup?.value
+    router.unadvertised = unadvertised.map(\.value.address)
+    return router
+  }
+}
