@@ -1,5 +1,6 @@
 // `baton hand-back` and the script for earlier releases must act alike on what those releases really print.
 
+import Base
 import Control
 import FoundationEssentials
 import Glibc
@@ -101,7 +102,7 @@ private func bash(_ script: String) throws -> [String] {
       sleep() { :; }
       baton() {
         case $1 in
-          status) echo look >&3; cat \(ShellSession.quote(path)) 2>/dev/null || return 3 ;;
+          status) echo look >&3; cat \(shellWord(path)) 2>/dev/null || return 3 ;;
           handover) echo "$*"; return 1 ;;
           is-master) ;;
           *) return \(ending) ;;

@@ -21,7 +21,7 @@ struct TrialScript {
   private var agent: String { node.agent.map { "\($0)" } ?? "none" }
   private var both: String { "\(node.guardian.map { "\($0)" } ?? "none") \(agent)" }
 
-  private func words(_ texts: [String]) -> String { texts.map(ShellSession.quote).joined(separator: " ") }
+  private func words(_ texts: [String]) -> String { texts.map { shellWord($0) }.joined(separator: " ") }
 
   var action: String {
     let lines: [String] =

@@ -3,6 +3,8 @@
 // These scripts read `baton status --json` by its indentation and the order of its keys, which is safe only because
 // those releases no longer change. New rules belong in `HandBack`, and not here.
 
+import Base
+
 enum EarlierReleaseScript {
   /// Releases before 0.3.0 do not report `safeToStop`, so a running daemon is never stopped there.
   static let safeToStop: String = #"""
@@ -11,9 +13,9 @@ enum EarlierReleaseScript {
 
   /// Follows the rules of `HandBack`. These releases can neither show a manual handover nor end one without a move.
   static func handBack(_ run: HandBackRun, to node: String) -> String {
-    let groups: String = run.groups.map(ShellSession.quote).joined(separator: " ")
+    let groups: String = run.groups.map { shellWord($0) }.joined(separator: " ")
     return #"""
-      home=\#(ShellSession.quote(node)) standby=\#(ShellSession.quote(run.standby ?? "")) away=(\#(groups))
+      home=\#(shellWord(node)) standby=\#(shellWord(run.standby ?? "")) away=(\#(groups))
       declare -A holder attempts
       keys() { grep -E "^ {$1}\"($2)\"" <<<"$status" | tr -d ' "\n'; }
       settle() {

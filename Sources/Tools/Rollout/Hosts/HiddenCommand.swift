@@ -3,6 +3,8 @@
 // The host's `baton` is asked when the unit runs and not when it is armed, because the package may be upgraded or
 // downgraded in between.
 
+import Base
+
 package enum HiddenCommand {
   /// Lines of bash that give the groups back to `node`, on which they run.
   package static func handBack(_ run: HandBackRun, to node: String) -> String {
@@ -24,7 +26,7 @@ package enum HiddenCommand {
   private static func call(_ arguments: [String], ifMissing script: String, ifFailed failure: String) -> String {
     """
     ending=0
-    baton \(arguments.map(ShellSession.quote).joined(separator: " ")) 2>/dev/null || ending=$?
+    baton \(arguments.map { shellWord($0) }.joined(separator: " ")) 2>/dev/null || ending=$?
     case $ending in
       0) ;;
       64 | 126 | 127)

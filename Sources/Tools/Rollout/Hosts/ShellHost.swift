@@ -15,13 +15,16 @@ final class ShellHost: RemoteHost {
   private static let invalidFile: Int = 5
   private static let unknownCommand: Int = 64
 
-  init(node: String, _ session: ShellSession) { (self.node, self.session) = (node, session) }
+  init(node: String, _ session: ShellSession) {
+    self.node = node
+    self.session = session
+  }
 
   /// - Parameter arguments: Become `$1`, `$2` and so on. Nothing from outside is part of the script itself.
   func run(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> (
     status: Int, output: [UInt8]
   ) {
-    let words: String = arguments.map(ShellSession.quote).joined(separator: " ")
+    let words: String = arguments.map(ShellSession.singleLineWord).joined(separator: " ")
     guard let reply = session.run("set -- \(words); " + script.joined(separator: "; ")) else {
       throw RolloutError(.unreachable, "the connection to \(node) is lost")
     }

@@ -81,7 +81,8 @@ package final class ShellSession {
   /// - Parameter command: A program that ends up running `loop`. It shares this process's terminal and standard error.
   package init(_ command: [String]) throws(SystemError) {
     let child: (id: pid_t, descriptor: Int32) = try ChildProcess.start(command)
-    (process, channel) = (child.id, Channel(child.descriptor))
+    process = child.id
+    channel = Channel(child.descriptor)
   }
 
   /// Waits until the shell is ready, and answers sudo's prompts. Nothing else is sent until then, since sudo would take it
@@ -166,13 +167,14 @@ package final class ShellSession {
     return ChildProcess.wait(for: process)
   }
 
-  /// A word that bash reads as exactly this text, on one line.
-  package static func quote(_ text: String) -> String {
-    let escaped: [String] = text.utf8.map { (byte: UInt8) -> String in
-      let isPlain: Bool = (0x20..<0x7f).contains(byte) && byte != UInt8(ascii: "'") && byte != UInt8(ascii: "\\")
-      return isPlain ? String(Unicode.Scalar(byte)) : (byte < 16 ? "\\x0" : "\\x") + String(byte, radix: 16)
+  /// Quotes a word for a request, which must be one line: control characters become escapes of bash.
+  static func singleLineWord(_ text: String) -> String {
+    var word = ""
+    for scalar in shellWord(text).unicodeScalars {
+      let isControl = scalar.value < 0x20 || scalar.value == 0x7f
+      word += isControl ? "'$'\\x\(String(scalar.value, radix: 16))''" : String(scalar)
     }
-    return "$'" + escaped.joined() + "'"
+    return word
   }
 }
 

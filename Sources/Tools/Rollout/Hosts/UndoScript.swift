@@ -1,6 +1,7 @@
 // An `Undo` as a bash script. A transient unit waits for the run's lock, which is released when the connection ends. It
 // then runs the script, unless the run has confirmed the step by deleting it.
 
+import Base
 import FoundationEssentials
 
 enum UndoScript {
@@ -31,7 +32,7 @@ enum UndoScript {
       set -e
       umask 077
       rm "$0"
-      file=$(realpath \#(ShellSession.quote(undo.place.path))) record=\#(ShellSession.quote(undo.place.recordPath))
+      file=$(realpath \#(shellWord(undo.place.path))) record=\#(shellWord(undo.place.recordPath))
       unit=\#(undo.place.unit) order=\#(undo.order)
       written=\#(encoded(undo.written)) old=\#(encoded(undo.former?.inForce)) disk=\#(encoded(undo.former?.disk))
       put() {
