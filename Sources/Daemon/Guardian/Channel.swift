@@ -8,7 +8,8 @@ import System
 /// One end of the channel. Nothing here ever waits, except `waitForRoom`.
 package final class Channel: Sendable {
   /// The descriptor, valid as long as this object lives.
-  package let descriptor: Int32
+  package var descriptor: Int32 { owner.number }
+  private let owner: OwnedDescriptor
 
   /// The kernel closes a dead process's descriptors from the highest down, and each packet socket takes it about 10 ms.
   /// With a number above those, the other end learns of the death first, and no later than the BGP speaker, which
@@ -18,11 +19,7 @@ package final class Channel: Sendable {
   private init(owning descriptor: Int32) {
     let moved: Int32 = fcntl(descriptor, F_DUPFD_CLOEXEC, Self.highDescriptor)
     if moved >= 0 { close(descriptor) }
-    self.descriptor = moved >= 0 ? moved : descriptor
-  }
-
-  deinit {
-    close(descriptor)
+    owner = OwnedDescriptor(owning: moved >= 0 ? moved : descriptor)
   }
 
   /// Makes a channel: one end to keep, one for a process that is about to be started.

@@ -118,12 +118,12 @@ package struct Release {
     let isV4 = origin.address.family == .v4
     let kind = Int32(origin.isVRRP ? SOCK_RAW.rawValue : SOCK_DGRAM.rawValue)
     let number = origin.isVRRP ? Int32(Advertisement.ipProtocol) : 0
-    let socket: OwnedDescriptor
-    do throws(Errno) {
-      socket = try OwnedDescriptor.socket(family: isV4 ? AF_INET : AF_INET6, type: kind, protocolNumber: number)
-    } catch {
-      throw SystemError(operation, cause: error)
-    }
+    let socket = try OwnedDescriptor.socket(
+      to: operation,
+      family: isV4 ? AF_INET : AF_INET6,
+      type: kind,
+      protocolNumber: number
+    )
     sendAsNetworkControl(socket.number, origin.address.family, hopLimit: origin.isVRRP ? Advertisement.timeToLive : nil)
     var interface: Int32 = 0
     // With IPv4, the kernel finds the interface from the source address.

@@ -14,12 +14,12 @@ package enum Separation {
   /// - Returns: Its lifeline: it stays for as long as any process has that open.
   package static func startHelper(_ name: String, _ program: Program) throws(SystemError) -> Int32 {
     let operation = "start a helper"
-    let socket: OwnedDescriptor
-    do throws(Errno) {
-      socket = try OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_SEQPACKET.rawValue), isBlocking: true)
-    } catch {
-      throw SystemError(operation, cause: error)
-    }
+    let socket = try OwnedDescriptor.socket(
+      to: operation,
+      family: AF_UNIX,
+      type: Int32(SOCK_SEQPACKET.rawValue),
+      isBlocking: true
+    )
     guard let name = SocketName(path: name), name.with({ bind(socket.number, $0, $1) }) == 0,
       listen(socket.number, 64) == 0
     else {

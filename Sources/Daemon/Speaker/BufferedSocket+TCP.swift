@@ -13,13 +13,12 @@ extension BufferedSocket {
   /// Begins to connect. The socket becomes writable when that has ended, and `pendingError` says how.
   static func connecting(to peer: BGPPeer, hopLimit: UInt8, password: [UInt8]?) throws(SystemError) -> BufferedSocket {
     let family: IPAddress.Family = peer.address.family
-    let number: Int32
-    do throws(Errno) {
-      number = try OwnedDescriptor.socket(family: family == .v4 ? AF_INET : AF_INET6, type: Int32(SOCK_STREAM.rawValue))
-        .release()
-    } catch {
-      throw SystemError("open a TCP socket", cause: error)
-    }
+    let number = try OwnedDescriptor.socket(
+      to: "open a TCP socket",
+      family: family == .v4 ? AF_INET : AF_INET6,
+      type: Int32(SOCK_STREAM.rawValue)
+    )
+    .release()
     let socket = BufferedSocket(owning: number)
     sendAsNetworkControl(number, family, hopLimit: hopLimit)
     setSocketOption(number, level: Int32(IPPROTO_TCP), TCP_NODELAY, to: 1)

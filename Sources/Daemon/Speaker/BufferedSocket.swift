@@ -6,15 +6,14 @@ import System
 
 /// A connected stream, and what is still to be written to it.
 final class BufferedSocket {
-  let descriptor: Int32
+  var descriptor: Int32 { owner.number }
+  private let owner: OwnedDescriptor
   private var unsent: ArraySlice<UInt8> = []
 
   /// The most that is read at once, so that no peer keeps the loop to itself.
   private static let portion: Int = 64 << 10
 
-  init(owning descriptor: Int32) { self.descriptor = descriptor }
-
-  deinit { close(descriptor) }
+  init(owning descriptor: Int32) { owner = OwnedDescriptor(owning: descriptor) }
 
   /// How many bytes wait for the other end to read.
   var backlog: Int { unsent.count }

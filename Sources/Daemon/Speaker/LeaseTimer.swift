@@ -9,9 +9,10 @@ import System
 /// A timer that two processes share. It has run out until it is first set.
 package final class LeaseTimer: Sendable {
   /// Readable from expiry until the timer is set again. It is polled, never read.
-  package let descriptor: Int32
+  package var descriptor: Int32 { owner.number }
+  private let owner: OwnedDescriptor
 
-  package init(owning descriptor: Int32) { self.descriptor = descriptor }
+  package init(owning descriptor: Int32) { owner = OwnedDescriptor(owning: descriptor) }
 
   package convenience init() throws(SystemError) {
     let number: Int32 = timerfd_create(CLOCK_BOOTTIME, O_CLOEXEC | O_NONBLOCK)
@@ -19,8 +20,6 @@ package final class LeaseTimer: Sendable {
     self.init(owning: number)
     set(until: Instant(nanoseconds: 0))
   }
-
-  deinit { close(descriptor) }
 
   package func set(until end: Instant) {
     // Zero would switch it off.

@@ -38,6 +38,21 @@ package struct OwnedDescriptor: ~Copyable, Sendable {
     guard number >= 0 else { throw .current }
     return OwnedDescriptor(owning: number)
   }
+
+  /// Opens such a socket, and names the operation in its error.
+  package static func socket(
+    to operation: String,
+    family: Int32,
+    type: Int32,
+    protocolNumber: Int32 = 0,
+    isBlocking: Bool = false
+  ) throws(SystemError) -> OwnedDescriptor {
+    do throws(Errno) {
+      return try socket(family: family, type: type, protocolNumber: protocolNumber, isBlocking: isBlocking)
+    } catch {
+      throw SystemError(operation, cause: error)
+    }
+  }
 }
 
 /// Sets an integer option of a socket; false when the kernel refuses.

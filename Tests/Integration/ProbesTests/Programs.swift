@@ -1,8 +1,8 @@
 // Programs that tests need beside them.
 
-import Testbed
 import CLinux
 import Glibc
+import Testbed
 
 /// Runs a command to its end and returns its status; -1 when it could not be started or was killed.
 func run(_ words: [String]) -> Int32 {

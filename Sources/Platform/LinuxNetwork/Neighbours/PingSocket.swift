@@ -13,12 +13,7 @@ package struct PingSocket: Sendable {
   /// Opens it in the network namespace of the calling thread; needs CAP_NET_RAW.
   package init() throws(SystemError) {
     // With protocol 0 nothing arrives before the filter is attached.
-    let socket: OwnedDescriptor
-    do throws(Errno) {
-      socket = try OwnedDescriptor.socket(family: AF_PACKET, type: Int32(SOCK_RAW.rawValue))
-    } catch {
-      throw SystemError("open packet socket", cause: error)
-    }
+    let socket = try OwnedDescriptor.socket(to: "open packet socket", family: AF_PACKET, type: Int32(SOCK_RAW.rawValue))
     Self.filter.attach(to: socket.number)
     do throws(Errno) {
       try SocketName(linkLayer: .zero, interface: 0, protocol: Self.allProtocols).use(socket.number, bind)

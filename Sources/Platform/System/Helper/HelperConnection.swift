@@ -16,13 +16,13 @@ package final class HelperConnection: Sendable {
 
   /// Connects to a helper that listens.
   package convenience init(to path: String) throws(SystemError) {
-    let number: Int32
-    do throws(Errno) {
-      number = try OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_SEQPACKET.rawValue), isBlocking: true)
-        .release()
-    } catch {
-      throw SystemError("ask the helper", cause: error)
-    }
+    let number = try OwnedDescriptor.socket(
+      to: "ask the helper",
+      family: AF_UNIX,
+      type: Int32(SOCK_SEQPACKET.rawValue),
+      isBlocking: true
+    )
+    .release()
     self.init(owning: number)
     guard let name = SocketName(path: path) else { throw SystemError("connect to \(path)", code: ENAMETOOLONG) }
     guard name.with({ connect(number, $0, $1) }) == 0 else { throw .last("connect to \(path)") }

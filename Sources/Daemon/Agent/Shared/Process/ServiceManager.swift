@@ -1,12 +1,12 @@
 // Reports the service's state to systemd (sd_notify(3)): ready, reloading, stopping and one line of status. The
 // watchdog is fed from the heartbeat loop, so that systemd notices if that loop hangs.
 
-import System
 import Base
 import CLinux
 import Glibc
 import Supervision
 import Synchronization
+import System
 
 /// The service manager's socket, for agent and guardian alike; does nothing when there is none.
 package struct ServiceManager: Sendable {
