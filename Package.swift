@@ -136,7 +136,7 @@ let package = Package(
         "VRRP",
       ]
     ),
-    platform.library("Control", ["Base", "System"]),  // messages, reports and metrics
+    platform.library("Control", ["Base", "Health", "System"]),  // messages, reports and metrics
 
     // Daemon is batond: the agent and its three sibling processes.
     daemon.library(

@@ -21,7 +21,7 @@ final class RunnerLink: Sendable {
     func refusal(_ inspection: ProgramInspection) -> String? {
       if let refusal: String = inspection.refusal { return refusal }
       guard !isMissing, !inspection.isComplete, let obstacle: String = inspection.obstacle else { return nil }
-      return ProgramFault.refusal(because: "\(cause) (in the helper's sandbox: \(obstacle))")
+      return NotRunCause(refusedBecause: "\(cause) (in the helper's sandbox: \(obstacle))").text
     }
 
     /// The result of a test, given what the helper sees of the program.

@@ -26,9 +26,10 @@ package struct Errno: Error, Hashable, Sendable {
 }
 
 extension Errno: CustomStringConvertible {
+  var name: String { strerrorname_np(code).map { String(cString: $0) } ?? "errno \(code)" }
+
   /// `EPERM (Operation not permitted)`, and the kernel's own remark after a colon where there is one.
   package var description: String {
-    let name = strerrorname_np(code).map { String(cString: $0) } ?? "errno \(code)"
     let meaning = strerrordesc_np(code).map { " (\(String(cString: $0)))" } ?? ""
     return name + meaning + (detail.map { ": \($0)" } ?? "")
   }

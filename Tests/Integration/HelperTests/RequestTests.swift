@@ -161,7 +161,8 @@ private final class Harness: Sendable {
     let error = #expect(throws: Errno.self) {
       try connection.ask(.run(arguments: [check], user: user, variables: []), [input])
     }
-    #expect(error?.isShortage == true && ProgramFault.isRefusal(error?.detail ?? ""))
+    #expect(error?.isShortage == true)
+    #expect(NotRunCause(decoding: error?.detail ?? "").kind == .refusal)
     #expect(
       try harness.ask(.test(arguments: [check], user: user)) == .failure(.init(code: ENOEXEC, detail: error?.detail))
     )
@@ -169,7 +170,7 @@ private final class Harness: Sendable {
 
   @Test func `an unsafe program that the sandbox hides is refused, and a missing one fails`() {
     let unseen = ProgramInspection(["/nowhere/check"], as: "root")
-    #expect(ProgramFault.isRefusal(RunnerLink.Doubt(cause: "unsafe").refusal(unseen) ?? ""))
+    #expect(NotRunCause(decoding: RunnerLink.Doubt(cause: "unsafe").refusal(unseen) ?? "").kind == .refusal)
     #expect(RunnerLink.Doubt(cause: "missing", isMissing: true).refusal(unseen) == nil)
     let error = #expect(throws: Errno.self) { try RunnerLink.admit(.test(arguments: ["/nowhere/check"], user: "root")) }
     #expect(error?.code == ENOENT)

@@ -103,9 +103,9 @@ struct CommandTests {
     defer { unlink(path) }
     let command = Invocation(arguments: launcher + [path], user: "\(geteuid()):\(getegid())")
     chmod(path, 0o777)
-    let cause = ProgramFault.refusal(
-      because: "everybody may write to \(path) (mode 0777); `baton check` says what to do"
-    )
+    let cause = NotRunCause(
+      refusedBecause: "everybody may write to \(path) (mode 0777); `baton check` says what to do"
+    ).text
     #expect(await run(command).end == .noMeans(cause))
     #expect(ProgramFault.findHere(command.arguments, as: command.user) == .cannotRun(cause))
     chmod(path, 0o775)

@@ -89,7 +89,7 @@ private let hostEvents: [HostEvent] =
     service(.drainBegan(server, for: nil)),
     .program(group: "web", fault: nil),
     .reloaded(by: "root", changes: ["heartbeat.timeout"]),
-    .shortage("EMFILE"),
+    .shortage(NotRunCause(decoding: "EMFILE")),
     .started(version: "0.1.0", after: FormerRun(aliveUntil: time, end: .inOrder)),
     .arbiter(ArbiterState(endpoint: "192.0.2.1:2379", fault: "timed out")),
     .clockSet(by: .seconds(1)), .drill(DrillMark(groups: ["web"], seconds: 60)), .drill(nil),

@@ -164,7 +164,7 @@ private let hostEvents: [HostEvent] = [
   .service(service(.quorumLost(weight: 0, of: 1, sorryServer: nil))),
   .service(service(.quorumRegained(weight: 1, of: 1))),
   .service(service(.drainBegan(server, for: nil))),
-  .shortage("EMFILE"),
+  .shortage(NotRunCause(decoding: "EMFILE")),
   .provider(group: "web", .moved(isRepair: false, after: .seconds(1))), .provider(group: "web", .misplaced(.nowhere)),
   .provider(group: "web", .failed(ProviderFailure(.move, .denied, "bad token"))),
   .provider(group: "web", .recovered(.check)),

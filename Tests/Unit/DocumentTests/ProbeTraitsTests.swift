@@ -21,12 +21,13 @@ struct ProbeTraitsTests {
     #expect(readers == names)
   }
 
-  @Test func `reports treat each kind as it declares`() {
-    for traits in ProbeTraits.all {
-      let reported = ProbeReport.Kind(rawValue: traits.name)
-      #expect(reported.hasPublicArguments == traits.hasPublicArguments, "\(traits.name)")
-      #expect(reported.asksService == traits.asksService, "\(traits.name)")
-    }
+  @Test(arguments: [
+    ("tcp", true, true), ("disk", true, false), ("exec", false, true), ("http", false, true), ("newer", false, true),
+  ])
+  func `reports find the traits by name`(name: String, isPublic: Bool, asksService: Bool) {
+    let kind = ProbeReport.Kind(rawValue: name)
+    #expect(kind.hasPublicArguments == isPublic)
+    #expect(kind.asksService == asksService)
   }
 
   @Test func `no tag begins with another`() {

@@ -3,7 +3,8 @@
 import Protocols
 
 extension ProbeOutcome {
-  private static let connectionLimit: String = "too many connections: "
+  /// Flight recordings and the prober's results carry the fact only as this prefix, so it must not change.
+  private static let connectionLimit = "too many connections: "
 
   /// Returns the failure for a database at its connection limit, given the server's message.
   package static func tooManyConnections(_ message: String) -> ProbeOutcome {

@@ -43,7 +43,7 @@ struct RunningHost {
       if !own.isEmpty { node.execute { $0.probed(own) } }
       balancing.take(results)
       for line in warnings.news(in: results) { journal.warn(line) }
-      for (_, result) in results { if let cause: String = result.shortage { journal.note(.shortage(cause)) } }
+      for (_, result) in results { if let cause = result.shortage { journal.note(.shortage(cause)) } }
     }
     load = ProbeLoadWatch(probes, services)
     node.execute { [probes] in $0.connect(probes) }

@@ -10,6 +10,7 @@ import Guardian
 import LinuxNetwork
 import Outages
 import Probes
+import System
 
 /// Something that the node itself did not see.
 package enum HostEvent: Sendable {
@@ -37,7 +38,7 @@ package enum HostEvent: Sendable {
   /// Some of the arbiter's endpoints belong to another cluster, or none does any more.
   case strayEndpoints(String?)
   /// A probe could not run, because this host lacks a resource.
-  case shortage(String)
+  case shortage(NotRunCause)
   /// Connections were reset after a move: of one group, or of many.
   case reset(group: String?, ResetCount)
   /// A client used the action token, or tried to.
@@ -179,8 +180,8 @@ package enum HostEvent: Sendable {
       arbiter.fault.map { "the arbiter does not answer: \($0)" } ?? "the arbiter answers, at \(arbiter.endpoint)"
     case .strayEndpoints(let text): text ?? "the etcd endpoints belong to one cluster again"
     case .shortage(let cause):
-      "a probe could not run, so its service's health is unknown: \(cause)"
-        + (cause.hasPrefix("EMFILE") ? "; raise LimitNOFILE= of the service" : "")
+      "a probe could not run, so its service's health is unknown: \(cause.text)"
+        + (cause.kind == .fileLimit ? "; raise LimitNOFILE= of the service" : "")
     case .reset(let group, let count):
       (group.map { "\($0): " } ?? "")
         + (ConnectionsReport(listed: 0, aborted: count.aborted, tickled: count.tickled).note ?? "reset nothing")
@@ -229,7 +230,7 @@ package enum HostEvent: Sendable {
     case .arbiter(let arbiter):
       ["endpoint": arbiter.endpoint].merging(arbiter.fault.map { ["cause": $0] } ?? [:]) { old, _ in old }
     case .strayEndpoints(let text): text.map { ["cause": $0] } ?? [:]
-    case .shortage(let cause): ["cause": cause]
+    case .shortage(let cause): ["cause": cause.text]
     case .reset(_, let count): ["aborted": "\(count.aborted)", "tickled": "\(count.tickled)"]
     case .started(let version, let former):
       StartPayload(version: version, aliveUntil: former?.aliveUntil, end: former?.end).fields

@@ -118,7 +118,9 @@ extension ProbeOutcome {
 extension ProbeResult {
   /// The local resource whose shortage prevented the attempt, or nil. A program that Baton refused to run is no
   /// shortage, and is reported by a separate event.
-  package var shortage: String? {
-    if case .notAsked(let cause) = outcome, !ProgramFault.isRefusal(cause) { cause } else { nil }
+  package var shortage: NotRunCause? {
+    guard case .notAsked(let text) = outcome else { return nil }
+    let cause = NotRunCause(decoding: text)
+    return cause.kind == .refusal ? nil : cause
   }
 }

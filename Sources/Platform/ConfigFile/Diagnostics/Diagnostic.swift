@@ -95,7 +95,7 @@ extension Diagnostic: CustomStringConvertible {
   package var description: String {
     let place = position == .wholeFile ? file : "\(file):\(line):\(column)"
     let use: String = position.aliasLine == 0 ? "" : " (through the alias in line \(position.aliasLine))"
-    return "\(place): \(severity.rawValue): \(message)\(use)" + (suggestion.map { "; " + $0 } ?? "")
+    return "\(place)\(DiagnosticLine.marker(of: severity))\(message)\(use)" + (suggestion.map { "; " + $0 } ?? "")
   }
 }
 

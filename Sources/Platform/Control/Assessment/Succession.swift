@@ -140,7 +140,7 @@ extension StatusReport {
     if group.usesBGP { text += ", plus the routers' delay" }
     if group.provider != nil { text += ", plus the cloud's delay" }
     if group.healthPort != nil { text += ", plus the load balancer's delay" }
-    if group.hooks?.contains(where: { $0.name == "before-promote" }) == true {
+    if group.hooks?.contains(where: { $0.kind == .beforePromote }) == true {
       text += ", plus the run time of its before-promote hook"
     }
     if let probe = group.serviceFailure(on: next) { text += ", but probe \(probe.name) fails there" }

@@ -46,3 +46,24 @@ package struct HookReport: Codable, Hashable, Sendable {
     self.waiting = waiting
   }
 }
+
+extension HookReport {
+  /// The key that selects the hook in the configuration.
+  package struct Kind: OpenWord {
+    package static let master = Self(rawValue: "master")
+    package static let beforePromote = Self(rawValue: "before-promote")
+
+    package let rawValue: String
+
+    package init(rawValue: String) { self.rawValue = rawValue }
+
+    /// Whether a move waits for the hook. The prefix also covers the hooks of a newer daemon.
+    package var isAwaited: Bool { rawValue.hasPrefix("before-") }
+  }
+
+  package var kind: Kind { Kind(rawValue: name) }
+}
+
+extension GroupNodeReport {
+  package func hasFailed(hook: HookReport.Kind) -> Bool { failedHooks?.contains(hook.rawValue) == true }
+}

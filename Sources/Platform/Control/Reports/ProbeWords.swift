@@ -1,5 +1,7 @@
 // The words in which reports describe a probe.
 
+import Health
+
 extension ProbeReport {
   /// The key that selects the kind in the configuration.
   package struct Kind: OpenWord {
@@ -23,22 +25,11 @@ extension ProbeReport {
 
     package init(rawValue: String) { self.rawValue = rawValue }
 
-    /// Whether every user may see the whole target. A kind that is not listed may have secrets there.
-    package var hasPublicArguments: Bool {
-      switch self {
-      case .tcp, .grpc, .redis, .postgres, .mysql, .dns, .udp, .process, .interface, .gateway, .file, .disk, .listener:
-        true
-      default: false
-      }
-    }
+    /// Whether every user may see the whole target. An unknown kind may have secrets there.
+    package var hasPublicArguments: Bool { ProbeTraits.named(rawValue)?.hasPublicArguments ?? false }
 
     /// False for the kinds that watch the host.
-    package var asksService: Bool {
-      switch self {
-      case .interface, .gateway, .file, .disk: false
-      default: true
-      }
-    }
+    package var asksService: Bool { ProbeTraits.named(rawValue)?.asksService ?? true }
   }
 
   /// The result of an attempt. Any other value describes a failure, and is only displayed.

@@ -65,7 +65,7 @@ package struct Child: ~Copyable {
     } catch {
       let cause: String = error.detail ?? "\(error)"
       // A helper that has restarted refuses the whole configuration for one unsafe file.
-      if error.code == EPERM { throw StartFailure(cause: ProgramFault.refusal(because: cause), isShortage: true) }
+      if error.code == EPERM { throw StartFailure(cause: NotRunCause(refusedBecause: cause).text, isShortage: true) }
       // An unreachable helper says nothing about the service's health.
       let isShortage = error.isShortage || [ECONNREFUSED, ENOENT, EPIPE].contains(error.code)
       throw StartFailure(cause: cause, isShortage: isShortage)

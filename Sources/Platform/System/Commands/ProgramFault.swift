@@ -35,14 +35,6 @@ package enum ProgramFault: Hashable, Sendable {
     return .cannotRun("batond was not started as root, so it cannot become \(user)")
   }
 
-  private static let refused: String = "blocked because "
-
-  /// The cause for a program that is not started for the sake of security.
-  package static func refusal(because reason: String) -> String { refused + reason }
-
-  /// Whether a cause is such a refusal. It travels like a shortage, for which agents of every release keep a verdict.
-  package static func isRefusal(_ cause: String) -> Bool { cause.hasPrefix(refused) }
-
   /// Nil for an error that says nothing of the program.
   package init?(answer: Errno) {
     switch answer.code {

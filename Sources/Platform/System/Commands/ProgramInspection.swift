@@ -75,7 +75,7 @@ package struct ProgramInspection: Hashable, Sendable {
   /// Why Baton does not run the program; nil if it does.
   package var refusal: String? {
     weakFiles.flatMap { file in file.weaknesses.filter { isRefused(for: $0, of: file) } }.first.map {
-      ProgramFault.refusal(because: "\($0); `baton check` says what to do")
+      NotRunCause(refusedBecause: "\($0); `baton check` says what to do").text
     }
   }
 

@@ -49,7 +49,7 @@ package struct HandBack: Hashable, Sendable {
         return .wait
       }
       // A `before-` hook may fence a host, so it must not run repeatedly.
-      let mayFence: Bool = group.hooks?.contains { $0.name.hasPrefix("before-") } == true
+      let mayFence: Bool = group.hooks?.contains { $0.kind.isAwaited } == true
       return .ask(isLastAttempt: mayFence || attempts + 1 >= Self.maximumAttempts)
     }
   }

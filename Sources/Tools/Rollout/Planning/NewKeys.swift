@@ -21,7 +21,7 @@ enum NewKeys {
 
   /// Adds the cause if a host's `baton check` does not know a key that this release accepts.
   static func explaining(_ lines: [String]) -> [String] {
-    guard lines.contains(where: { $0.contains("unknown key") }) else { return lines }
+    guard lines.contains(where: { DiagnosticLine(decoding: $0).isAboutUnknownKey }) else { return lines }
     return lines + [
       "its Baton is too old for that key; upgrade this host to \(Version.current) first, or remove the key"
     ]

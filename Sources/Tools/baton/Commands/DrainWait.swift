@@ -70,7 +70,7 @@ struct DrainWait {
     if master.awaitsCloud == true { return "\(start) the cloud has not followed" }
     if master.lacksPrograms == true { return "\(start) cannot run a program that the takeover needs" }
     if master.unrouted ?? 0 > 0 { return "\(start) lacks a BGP session" }
-    return master.failedHooks?.contains("master") == true ? "\(start) its master hook has failed" : nil
+    return master.hasFailed(hook: .master) ? "\(start) its master hook has failed" : nil
   }
 
   /// Why a node that calls itself master will stay so. A third node may hear of the successor before it hears of the

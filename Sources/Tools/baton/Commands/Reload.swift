@@ -1,6 +1,7 @@
 // `baton reload`: the daemon reads its files again, and its verdict is the exit status.
 
 import ArgumentParser
+import ConfigFile
 import Control
 import Glibc
 
@@ -56,7 +57,7 @@ struct Reload: ParsableCommand {
     Terminal.complain(diagnostics)
     for file in report.refusals {
       // Its errors stand above.
-      let isSaid: Bool = file.cause == .invalid && diagnostics.contains { $0.contains(": error: ") }
+      let isSaid = file.cause == .invalid && diagnostics.contains { DiagnosticLine(decoding: $0).isError }
       let text: String = isSaid ? "\(file.path) is not in force, because it is invalid" : file.note
       Terminal.complain(check ? text : "reload refused: \(text)")
     }
