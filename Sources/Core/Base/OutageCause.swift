@@ -41,7 +41,7 @@ extension OutageCause {
   /// Journals and heartbeats carry the probe and the node only in this form, so it must not change.
   private static func failurePrefix(of probe: String, on node: String) -> String { "probe \(probe) fails on \(node):" }
 
-  /// A master is not heard any more.
+  /// A master has fallen silent.
   package static func silence(of node: String) -> OutageCause {
     OutageCause(.unknown, "\(node) fell silent: its power, its kernel or its network")
   }

@@ -39,7 +39,7 @@ package struct Fields: Canonical {
   }
 }
 
-/// A setting that older releases do not have. Where it is not used it writes nothing, so that old and new agree.
+/// A setting that older releases lack. It writes nothing if unused, so that old and new fingerprints agree.
 package struct OptionalField: Canonical {
   private let name: String
   private let value: any Canonical

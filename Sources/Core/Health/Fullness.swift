@@ -30,11 +30,11 @@ package struct Fullness: Sendable {
   private let vips: Set<IPAddress>
   private let timeout: Duration
   private var latest: (sockets: ServiceSockets, at: Duration)?
-  private var hasClients: Bool = false
+  private var hasClients = false
   /// The service has served a client after this time.
   private var servedAfter: Duration?
   /// Whether a client has left since the service last accepted a connection.
-  private var hasVacancy: Bool = false
+  private var hasVacancy = false
   /// The first listing, or the latest that showed a client being served and no vacancy.
   private var doubtedSince: Duration = .zero
   /// When an attempt was last seen waiting to be accepted.

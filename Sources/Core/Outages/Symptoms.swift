@@ -42,7 +42,7 @@ struct Symptoms {
       return (now, OutageCause(.software, "the service is full on \(node)"))
     }
     for probe in health.probes where probe.state == .failing {
-      let name: String = probe.specification.name
+      let name = probe.specification.name
       let since: Instant = start(of: probe.specification, in: group) ?? now
       if shared[group]?.contains(name) == true {
         return (since, OutageCause(.unknown, "probe \(name) fails on all nodes"))
@@ -54,7 +54,7 @@ struct Symptoms {
     return nil
   }
 
-  /// An attempt that timed out was not served from its beginning.
+  /// If an attempt timed out, the failure counts from the attempt's start.
   private func start(of probe: ProbeSpecification, in group: String) -> Instant? {
     guard let first = firstFailures[ProbeName(group: group, probe: probe.name)] else { return nil }
     return first.isTimeout ? first.time - probe.timeout : first.time

@@ -4,7 +4,7 @@
 /// A character that looks like ASCII, or like nothing, and is something else.
 package struct LookAlike: Hashable, Sendable, CustomStringConvertible {
   package let scalar: Unicode.Scalar
-  /// With its article: "a no-break space".
+  /// The name with its article: "a no-break space".
   package let name: String
   /// The ASCII that it looks like; empty when it is invisible.
   package let replacement: String
@@ -25,7 +25,7 @@ package struct LookAlike: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The first one in a text.
+  /// Returns the first look-alike in a text.
   package static func first(in text: some StringProtocol) -> LookAlike? {
     for scalar in text.unicodeScalars {
       if let found = LookAlike(scalar) { return found }

@@ -13,7 +13,7 @@ package struct MySQLProbe: Codable, Hashable, Sendable {
   }
 
   /// The prober's own user, whom the server recognises on its Unix socket without a password.
-  package static let defaultUser: String = "baton-prober"
+  package static let defaultUser = "baton-prober"
 
   package var target: Target
   package var user: String

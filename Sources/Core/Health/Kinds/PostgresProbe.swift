@@ -116,7 +116,7 @@ package struct PostgresDialogue: Dialogue {
 /// Negotiates TLS with a PostgreSQL server, and then runs the inner dialogue over the encrypted connection.
 package struct PostgresOverTLS<Inner: Dialogue>: Dialogue {
   private var inner: Inner
-  private var isAgreed: Bool = false
+  private var isAgreed = false
 
   package init(_ inner: Inner) { self.inner = inner }
 

@@ -99,7 +99,8 @@ package struct RedisDialogue: Dialogue {
   package var evidence: RoleEvidence? { replication?.evidence(with: details?.info) }
 
   package mutating func question() -> [UInt8] {
-    (faultSoFar, replication) = (nil, nil)
+    faultSoFar = nil
+    replication = nil
     said = ""
     var bytes: [UInt8] = []
     awaited = []
@@ -176,7 +177,8 @@ package struct RedisDialogue: Dialogue {
       return nil
     }
     let info = RedisInfo(text)
-    (details, warning) = ((info, replication), nil)
+    details = (info, replication)
+    warning = nil
     let isUnusable: Bool = role == .replica && info.hasNeverConnected && !info.hasReplicatedData
     return isUnusable ? .unexpected("the replica has never synchronised with its primary") : nil
   }
