@@ -1,4 +1,4 @@
-// What the configuration says of one group.
+// The settings of one group.
 
 import BGP
 import Balancing
@@ -28,7 +28,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var name: String
   /// The addresses that the master holds. Only a group with a provider may have none.
   package var virtualAddresses: [VirtualAddress]
-  /// Those of them that count as served even while their interfaces have no carrier.
+  /// The VIPs that count as served even while their interfaces have no carrier.
   package var untracked: Set<VirtualAddress> = []
   /// The routes and policy rules that are installed with the VIPs.
   package var routes: [VirtualRoute] = []
@@ -55,12 +55,12 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var whenAllFail: WhenAllFail = .keep
 
   package enum WhenAllFail: String, Hashable, Sendable, CaseIterable, Codable {
-    /// It stays where it is.
+    /// The master keeps the group.
     case keep
     /// The group is released, and the VIPs go down.
     case drop
   }
-  /// What 0.1.0 made of the same file, where a probe of a role now changes that. It stays in the fingerprint.
+  /// The policy that 0.1.0 derived from the same file, if a role probe now changes it. The fingerprint still uses it.
   package var formerPolicy: FormerPolicy?
 
   package struct FormerPolicy: Hashable, Codable, Sendable {
@@ -72,7 +72,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
       self.whenAllFail = whenAllFail
     }
   }
-  /// How VRRP elects the master, in place of the nodes; nil where they do.
+  /// The VRRP settings, or nil if Baton's own election chooses the master.
   package var vrrp: RouterSettings?
   package var delivery: Delivery = .link(.init())
   /// The names of the nodes that become master only when the operator hands the group over to them.
@@ -82,7 +82,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var isSafetyDefault = false
   /// Whether TCP connections are to be reset when the addresses have moved.
   package var resetsConnections = true
-  /// How long a takeover is provisional, so that a master that was only away gets the group back; zero for not at all.
+  /// How long a takeover is provisional, so that a briefly absent master gets the group back. Zero turns this off.
   package var rideThrough: Duration = .zero
   /// Whether the file leaves `rideThrough` to its default, so that its fingerprint is that of earlier releases.
   package var isRideThroughDefault = true
@@ -133,10 +133,10 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   }
   /// The group's probes, and those of the servers of its services.
   package var allProbes: [ProbeSpecification] { probes + services.flatMap(\.servers).compactMap(\.probe) }
-  /// Whether nodes ask each other's services.
+  /// Whether nodes probe each other's services.
   package var asksPeers: Bool { probes.contains { $0.peers != nil } }
-  /// The identity of the list of probes: a word of verdicts goes by their position, so it can be read only by a node
-  /// whose probes have the same names in the same order.
+  /// Identifies the list of probes. A heartbeat lists verdicts by position, so only a node whose probes have the same
+  /// names in the same order can read them.
   package var probeList: WireID { WireID(name: probes.map(\.name).joined(separator: " ")) }
 
   /// The most probes a group may have: a heartbeat carries four bits for each in one 64-bit word.

@@ -1,5 +1,5 @@
-// One file serves all hosts, and hosts may call their interfaces otherwise. The groups' names are those of the file;
-// each node says what its host calls them.
+// All hosts share one file, but their interface names may differ. Each node maps the names that the groups use to those
+// of its host.
 
 import Base
 import Health
@@ -11,7 +11,7 @@ extension NodeSettings {
 }
 
 extension GroupSettings {
-  /// The same group where interfaces have other names.
+  /// Returns the group with its interfaces renamed.
   package func renamingInterfaces(_ name: (String) -> String) -> GroupSettings {
     var group = self
     group.virtualAddresses = virtualAddresses.map { $0.renamingInterface(name) }

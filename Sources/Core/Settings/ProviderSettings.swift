@@ -3,7 +3,7 @@
 import Base
 import Health
 
-/// What a provider is asked; the word is its last argument.
+/// The action that a provider is asked for, passed as its last argument.
 package enum ProviderAction: String, Hashable, Sendable, CaseIterable {
   /// Where are the addresses?
   case locate
@@ -26,15 +26,15 @@ package enum ProviderStage: Hashable, Codable, Sendable {
 package struct ProviderSettings: Hashable, Codable, Sendable {
   /// The absolute path of the executable, and its arguments.
   package var arguments: [String]
-  /// Whom it runs as: a name in /etc/passwd, or `UID:GID`.
-  package var user: String = "root"
-  /// What the cloud moves; none for the group's virtual addresses.
+  /// The user that runs it: a name in /etc/passwd, or `UID:GID`.
+  package var user = "root"
+  /// The addresses that the cloud moves. An empty list means the group's VIPs.
   package var addresses: [IPAddress] = []
   /// How long one run may take.
   package var timeout: Duration = .seconds(30)
-  /// Between two runs of `locate` on the master.
+  /// The time between two runs of `locate` on the master.
   package var interval: Duration = .seconds(30)
-  /// Between two runs of `check` on every node.
+  /// The time between two runs of `check` on every node.
   package var checkInterval: Duration = .seconds(300)
 
   package init(arguments: [String]) { self.arguments = arguments }

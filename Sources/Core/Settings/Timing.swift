@@ -1,9 +1,8 @@
-// Detection: how long silence must last before a peer is dead. Docs/Design/Detection.md, explains the formulas.
+// How long a peer must be silent before it is declared dead. Docs/Design/Detection.md explains the formulas.
 //
-// Silence is not death: under loss it is what the network does anyway. So silence only raises suspicion, and suspicion
-// asks: each challenge must be answered at once by a live agent, and only a run of unanswered challenges whose chance
-// under the measured loss is below 10⁻⁹ is a verdict. The lease bounds it from below: a backup never takes over
-// before the old master's lease must have run out.
+// Packet loss also causes silence, so a silent peer is only suspected. It is sent challenges, which a live agent must
+// answer at once. It is declared dead when the chance that the measured loss explains all missing answers is below
+// 10⁻⁹. The lease is the lower bound: a backup never takes over before the old master's lease must have expired.
 
 import Base
 
@@ -16,8 +15,8 @@ package struct Timing: Hashable, Codable, Sendable {
     self.interval = interval
   }
 
-  /// The timing whose lease lasts for a timeout. Every release derives a peer's lease from the announced interval, so a
-  /// timeout travels as a longer one, in whole microseconds.
+  /// Creates a timing whose lease lasts for `timeout`. Every release derives a peer's lease from the announced
+  /// interval, so a timeout is announced as a longer interval, in whole microseconds.
   package init(interval: Duration, timeout: Duration?) {
     let announced: Duration? = timeout.map { .microseconds(($0.nanoseconds * 4 / 7 + 999) / 1000) }
     self.interval = max(interval, announced ?? interval)
@@ -29,20 +28,19 @@ package struct Timing: Hashable, Codable, Sendable {
   /// How long a master may answer for its addresses after it last renewed its lease.
   package var lease: Duration { interval.scaled(by: 1.75) }
 
-  /// What a master makes of that by its own clock, which may be slower than the others' by the drift that is reckoned
-  /// with.
+  /// The lease as the master counts it. It is shorter because the master's clock may be slow by `drift`.
   package var heldLease: Duration { lease.scaled(by: 1 - Self.drift) }
 
-  /// What the kernel is told, to be counted from the same moment. It counts in whole ticks and rounds down, twice: with
-  /// a tick added, a lease is open for a tick less up to a tick more than `heldLease`.
+  /// The lease time given to the kernel, counted from the same moment. The kernel rounds down to whole ticks twice, so
+  /// with one tick added the gate stays open for `heldLease` plus or minus a tick.
   package var gateTime: Duration { heldLease + Self.kernelTick }
 
-  /// The latest moment after its last heartbeat at which a master answers, by a clock that is as much faster than its
-  /// own as is reckoned with. Below `leaseRunsOut`, or two hosts could answer at once.
+  /// How long after its last heartbeat a master may still answer, on a clock that is faster by `drift`. This must be
+  /// less than `leaseRunsOut`, or two hosts could answer at once.
   package var latestAnswer: Duration { gateTime.scaled(by: 1 / (1 - Self.drift)) }
 
-  /// How late a heartbeat may be before the gate has closed in spite of it, on a kernel with this tick. At or below
-  /// zero a gate cannot be kept open.
+  /// How late a heartbeat may be before the gate closes, on a kernel with this tick. If the margin is zero or less, the
+  /// gate cannot be kept open.
   ///
   /// - Parameter pace: The time between two heartbeats, where a timeout makes the announced interval longer.
   package func gateMargin(tick: Duration, pace: Duration? = nil) -> Duration {
@@ -63,12 +61,13 @@ package struct Timing: Hashable, Codable, Sendable {
     min(max(interval.scaled(by: 0.01), .milliseconds(1)), .milliseconds(5))
   }
 
-  /// The same under loss. More challenges come faster, so that they outlast a long lease as little as possible.
+  /// The spacing under loss. It shrinks as more challenges are needed, so that they outlast a long lease as little as
+  /// possible.
   package func challengeSpacing(failure: Double) -> Duration {
     min(challengeSpacing, max((lease - suspectAfter) / Self.challengesNeeded(failure: failure), .milliseconds(1)))
   }
 
-  /// How long after the last challenge that is needed the verdict falls: long enough for its answer.
+  /// How long the verdict waits for the answer to the last challenge.
   package func answerTime(roundTrip: Duration) -> Duration { max(challengeSpacing, roundTrip * 2) }
 
   /// How many unanswered challenges make the chance of a false verdict less than 10⁻⁹, at least 5.
@@ -92,10 +91,10 @@ package struct Timing: Hashable, Codable, Sendable {
     return max(suspectAfter + confirm, leaseRunsOut)
   }
 
-  /// What one rank waits for each better rank: longer than all that a live, better one may wait for before it is seen
-  /// taking over. That is its own verdict, though it may have heard one more heartbeat of the old master; or, if it has
-  /// just started, a detection time of listening by its own clock; or a successor that the old master has named. So it
-  /// is longer than those by the drift and the time that news may take.
+  /// How long a node waits for each better-ranked node. It exceeds, by the clock drift and the message delay,
+  /// everything that a live, better node may wait for before it takes over. That node may wait for its own verdict,
+  /// having heard one more heartbeat of the old master; for one detection time by its own clock, if it has just
+  /// started; or for a successor that the old master has named.
   package var rankDelay: Duration {
     max(detectionTime(), Self.handoverTimeout).scaled(by: 1 + Self.drift) + Self.candidacy
   }
@@ -107,12 +106,12 @@ package struct Timing: Hashable, Codable, Sendable {
   /// An agent that was later than this reads queued heartbeats for this long before it takes a group over.
   package static let catchUp: Duration = .milliseconds(5)
 
-  /// How long a new master is waited for whose predecessor has said that it is one: a heartbeat of a slow agent or two
-  /// lost ones.
+  /// How long to wait for a new master that its predecessor has announced. This covers a slow agent's heartbeat, or two
+  /// lost heartbeats.
   package static let handoverTimeout: Duration = candidacy * 4
 
-  /// How long a kernel may take to change addresses before another node is better. All that was asked of it before
-  /// comes first.
+  /// How long the kernel may take to change addresses before another node is preferred. The kernel handles all earlier
+  /// requests first.
   package func kernelTimeout(forAddresses count: Int) -> Duration {
     max(detectionTime(), Self.phaseDeadline) + .milliseconds(5) * count
   }
@@ -134,10 +133,10 @@ package struct Timing: Hashable, Codable, Sendable {
   package static let minimumChallenges = 5
   /// By how much the rates of two hosts' clocks may differ. NTP corrects at most 0.05 %.
   package static let drift = 0.01
-  /// The longest kernel timer tick that Baton reckons with (HZ 250).
+  /// The longest kernel timer tick that Baton allows for (HZ 250).
   package static let kernelTick: Duration = .milliseconds(4)
 
-  /// How long a kernel may take until it comes to a change of the gate, from where it counts. Below what `leaseRunsOut`
-  /// leaves after `latestAnswer`.
+  /// How long the kernel may take to apply a change of the gate, which starts its countdown. This must be less than
+  /// `leaseRunsOut` minus `latestAnswer`.
   package static let gateDelay: Duration = .milliseconds(1)
 }

@@ -1,6 +1,5 @@
-// What only shows when parts of the file are compared: which node is this one, do the paths match, does an address
-// appear twice. Each check works with what could be read, so one unreadable value does not hide the mistakes
-// elsewhere.
+// Checks that compare parts of the file: which node this is, whether the paths match, and whether an address appears
+// twice. Each uses whatever could be read, so one unreadable value does not hide other mistakes.
 
 import Base
 import Settings
@@ -49,7 +48,7 @@ struct ConsistencyCheck {
   private func checkPing() {
     guard let ping = draft.heartbeat.pingsVIP, ping.value, !diagnostics.hasErrors else { return }
     let builder = GroupBuilder(draft: draft)
-    let hasUse: Bool = draft.groups.contains { builder.settings(of: $0).isPingable }
+    let hasUse = draft.groups.contains { builder.settings(of: $0).isPingable }
     guard !draft.gate || !hasUse else { return }
     diagnostics.warning(
       at: ping.position,
@@ -95,7 +94,7 @@ struct ConsistencyCheck {
     if let node = draft.node { return named(node.value, at: node.position) }
     let shortName = String(hostName.prefix { $0 != "." })
     if let index = nodeNames.firstIndex(of: hostName) ?? nodeNames.firstIndex(of: shortName) { return index }
-    // Host names have no case (RFC 4343), but two nodes may differ in nothing else.
+    // Host names are case-insensitive (RFC 4343), but two node names may differ only in case.
     for name in [hostName.lowercased(), shortName.lowercased()] {
       let matches: [Int] = nodeNames.indices.filter { nodeNames[$0].lowercased() == name }
       if matches.count == 1 { return matches.first }
@@ -152,7 +151,7 @@ struct ConsistencyCheck {
     }
   }
 
-  /// What a host binds to takes the place of its addresses one by one.
+  /// Each `bind` address replaces the node's address at the same position.
   private func checkBind(of node: DraftNode) {
     guard let addresses = node.addresses, let first = node.bind.first else { return }
     if node.bind.count != addresses.count {
@@ -201,7 +200,7 @@ struct ConsistencyCheck {
     }
   }
 
-  /// In place of the loopback address the others ask a node's first address of that family.
+  /// Peers replace a probe's loopback address with the node's first address of that family.
   private func checkPeers(of group: DraftGroup) {
     let families = Set(draft.nodes.flatMap { $0.addresses ?? [] }.map(\.value.family))
     for probe in group.probes {

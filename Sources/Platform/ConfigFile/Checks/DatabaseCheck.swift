@@ -57,8 +57,8 @@ struct DatabaseCheck {
 
   private func checkHandshake(_ probe: ProbeSpecification, at position: SourcePosition, wayOut: String) {
     guard Self.abortsHandshake(probe) else { return }
-    // The server keeps no account of loopback clients.
-    let isRemote: Bool = probe.peers != nil || probe.kind.endpoint?.address.isLoopback == false
+    // The server does not count the connection errors of loopback clients.
+    let isRemote = probe.peers != nil || probe.kind.endpoint?.address.isLoopback == false
     diagnostics.warning(
       at: position,
       "a `tcp` probe of port \(Self.mysqlPort) leaves without a login, and MySQL and MariaDB "

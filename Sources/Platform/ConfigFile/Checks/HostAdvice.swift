@@ -1,5 +1,5 @@
-// What only the host knows: whether the interfaces and addresses that its file speaks of are there. They may come later, so
-// all of this is advice.
+// Checks that the host has the interfaces and addresses that the file names. They may appear later, so all findings are
+// only advice.
 
 import Base
 import Health
@@ -19,7 +19,10 @@ struct HostAdvice {
   private let loopbacks: Set<String>
 
   init(draft: Draft, settings: ClusterSettings, diagnostics: DiagnosticCollector, network: LocalNetwork) {
-    (self.draft, self.settings, self.diagnostics, self.network) = (draft, settings, diagnostics, network)
+    self.draft = draft
+    self.settings = settings
+    self.diagnostics = diagnostics
+    self.network = network
     addresses = network.interfaces.mapValues { NetworkIndex($0) }
     routes = network.routes.mapValues { NetworkIndex($0) }
     let shared: [LocalNetwork.Address] = network.interfaces.values.joined().filter {
@@ -52,7 +55,7 @@ struct HostAdvice {
       }
       for probe in group.probes {
         guard let interface = probe.specification.kind.interface else { continue }
-        let isNeeded: Bool = probe.specification.consequence == .ineligible
+        let isNeeded = probe.specification.consequence == .ineligible
         _ = check(interface, at: probe.position, hazard: isNeeded ? .missingResource(name: interface) : nil)
       }
     }
@@ -78,12 +81,12 @@ struct HostAdvice {
     )
   }
 
-  /// Whether an interface of the file is there, and more can be said about what uses it.
+  /// Returns whether the interface exists, so that the settings that use it can be checked further.
   private func check(_ name: String, at position: SourcePosition, hazard: Hazard? = nil) -> Bool {
     guard !diagnostics.isFullOfWarnings else { return false }
     let interface = settings.node.ownName(of: name)
     guard !network.has(interface) else { return true }
-    // `ip link` shows the other end of some behind an `@`.
+    // `ip link` appends `@` and the other end to some interface names.
     let bare = String(interface.prefix { $0 != "@" })
     let names = network.interfaces.keys.sorted()
     let meant = names.contains(bare) ? "did you mean \(quoted(bare))?" : didYouMean(interface, among: names)
@@ -96,12 +99,13 @@ struct HostAdvice {
     return false
   }
 
-  /// Clients in another network than the host's are served as well, if it is on the same wire. Most often a digit is wrong.
+  /// A VIP outside the host's networks works if its clients are on the same link, but it is most often a typo.
   private func adviseOnNetwork(of virtual: Located<VirtualAddress>, in group: DraftGroup) {
     let hasRoute = group.prefixRoutes[virtual.value]
-    // Then it is meant to be so.
+    // The route shows that the network is intended.
     if hasRoute == true { return }
-    let (address, interface) = (virtual.value.address, settings.node.ownName(of: virtual.value.interface))
+    let address = virtual.value.address
+    let interface = settings.node.ownName(of: virtual.value.interface)
     if let master = network.masters[interface] {
       diagnostics.warning(
         at: virtual.position,
@@ -129,7 +133,7 @@ struct HostAdvice {
     }
     // A floating or routed address of a cloud lies outside of the host's networks.
     if group.traits.isInCloud { return }
-    // With a router there, the network is no slip of the pen.
+    // A gateway in that network shows that it is no typo.
     if group.routes.contains(where: { $0.value.gateway.map(clients.contains) ?? false }) { return }
     let own: [LocalNetwork.Address] = network.interfaces[interface] ?? []
     let networks = own.filter { $0.address.family == address.family && $0.address != address }.prefix(8).map {
@@ -144,7 +148,7 @@ struct HostAdvice {
     )
   }
 
-  /// Neighbours ask for an address of their own network themselves, whatever the routers know.
+  /// Neighbours resolve an address of their own network directly, and bypass the routers.
   private func adviseOnRouted(_ virtual: Located<VirtualAddress>, in group: DraftGroup) {
     let address: IPAddress = virtual.value.address
     let links = addresses.filter { !loopbacks.contains($0.key) && $0.value.covers(address, ignoringItself: true) }
@@ -176,6 +180,6 @@ struct HostAdvice {
 }
 
 extension VirtualRoute {
-  /// Whether it is about the network of an address, and not about everything.
+  /// Whether the route covers the address and is not a default route.
   fileprivate func reaches(_ address: IPAddress) -> Bool { !destination.isEverything && destination.contains(address) }
 }

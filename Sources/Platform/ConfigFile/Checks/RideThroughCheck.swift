@@ -12,7 +12,7 @@ struct RideThroughCheck {
 
   func check(_ settings: (DraftGroup) -> GroupSettings) {
     for group in draft.groups {
-      let name: String = quoted(group.name.value)
+      let name = quoted(group.name.value)
       if let written = group.rideThrough, written.value > .zero,
         let cause = settings(group).obstacleToRideThrough(isGated: draft.gate)
       {
