@@ -3,7 +3,7 @@
 import Base
 import Settings
 
-/// Compares what is asked for with the nodes that there are.
+/// Checks that the configured nodes can provide the requested `safety`.
 struct SafetyCheck {
   let draft: Draft
   let diagnostics: DiagnosticCollector

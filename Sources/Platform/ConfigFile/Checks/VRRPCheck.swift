@@ -1,4 +1,4 @@
-// What VRRP asks of a configuration: times and versions that go together, and numbers that are not used twice.
+// Checks that VRRP intervals suit their versions, and that no VRID is used twice.
 
 import Base
 import Settings

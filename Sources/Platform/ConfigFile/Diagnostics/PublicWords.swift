@@ -1,4 +1,4 @@
-// In a file with errors a password can stand anywhere, so log and status quote its keys and none of its values.
+// In a file with errors, a password may appear anywhere. So the log and the status quote only keys, and no values.
 
 import Base
 
@@ -12,7 +12,7 @@ struct PublicWords {
   func marking(_ errors: ConfigurationErrors) -> ConfigurationErrors {
     let marked: [Diagnostic] = errors.diagnostics.map { diagnostic in
       let message: String = elide(diagnostic.message)
-      let isPublic: Bool = message == diagnostic.message && diagnostic.suggestion.map(elide) == diagnostic.suggestion
+      let isPublic = message == diagnostic.message && diagnostic.suggestion.map(elide) == diagnostic.suggestion
       guard !isPublic, diagnostic.position != .wholeFile else { return diagnostic }
       var result = diagnostic
       result.publicText = UnreadableText(message, "run `baton check` on the file for details")

@@ -6,7 +6,7 @@ import Glibc
 import Sodium
 import System
 
-/// Knows the action token by its digest.
+/// The action token, stored as its digest.
 package struct ActionToken: Equatable, Sendable {
   /// Where `baton keygen --action-token` writes it unless told otherwise.
   package static let defaultPath: String = DraftControl.usualTokenFile
@@ -26,7 +26,7 @@ package struct ActionToken: Equatable, Sendable {
   package static func load(for configuration: NodeConfiguration) throws(ConfigurationErrors) -> ActionToken? {
     guard let path: String = configuration.actionTokenFile else { return nil }
     let diagnostics = DiagnosticCollector(file: path)
-    let remedy: String = "`baton keygen --action-token \(shellWord(path: path))` makes one"
+    let remedy = "`baton keygen --action-token \(shellWord(path: path))` makes one"
     let file: FileContent
     do throws(FileError) {
       file = try FileContent(path: path, limit: 4096)

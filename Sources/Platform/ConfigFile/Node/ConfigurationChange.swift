@@ -1,9 +1,9 @@
-// What a running daemon cannot follow by a reload. The daemon refuses such a file by these rules, and `baton apply` plans by them.
+// The changes that a reload cannot apply. The daemon uses these rules to refuse a file, and `baton apply` to plan.
 
 import Base
 import Settings
 
-/// The way from one configuration to another, as one node sees it.
+/// A change of configuration, as one node sees it.
 package struct ConfigurationChange {
   private let running: NodeConfiguration
   private let wanted: NodeConfiguration
@@ -40,17 +40,17 @@ package struct ConfigurationChange {
     return causes
   }
 
-  /// What changes that an arbiter cannot follow host by host, while a majority is needed; nil when nothing.
+  /// A change that cannot be rolled out host by host while a majority depends on the arbiter; nil if there is none.
   package var ofArbiter: String? {
     let old = running.settings
     let new = wanted.settings
     guard old.hasQuorum, new.hasQuorum, old.arbiter != nil || new.arbiter != nil else { return nil }
     if old.arbiter?.prefix != new.arbiter?.prefix { return "the arbiter changes" }
-    // Its members may be replaced one after the other.
+    // The members of etcd may be replaced one at a time.
     if let old = running.etcd, let new = wanted.etcd, Set(old.endpoints).isDisjoint(with: new.endpoints) {
       return "all endpoints are new, and may belong to a different etcd cluster"
     }
-    // It knows a group by its name.
+    // The arbiter identifies a group by its name.
     let owners: [VirtualAddress.Identity: GroupSettings] = old.owners
     var ofStandIns: [IPAddress: GroupSettings] = [:]
     for group in old.groups { for address in group.standIns { ofStandIns[address] = group } }

@@ -10,7 +10,7 @@ import Etcd
 import Health
 import Settings
 
-/// What an operator decided about a cluster, as one of its nodes sees it.
+/// A cluster's configuration, as one of its nodes sees it.
 package struct NodeConfiguration: Hashable, Sendable {
   /// What the election works with; `settings.here` is this node.
   package var settings: ClusterSettings
@@ -47,7 +47,7 @@ package struct NodeConfiguration: Hashable, Sendable {
     self.warnings = warnings
   }
 
-  /// The fingerprint, as `baton status --json` has that of the one in force.
+  /// The fingerprint, in the format of `baton status --json`.
   package var fingerprint: String { ClusterSettings.text(ofFingerprint: settings.fingerprint) }
 
   /// The timer tick of the running kernel.

@@ -131,7 +131,7 @@ extension Reader where Value == [DraftInterface] {
 }
 
 extension Reader where Value == DraftNode {
-  /// Survives unreadable addresses, so that the node is not called unknown elsewhere.
+  /// Returns a node even if its addresses are unreadable, so that other checks do not report it as unknown.
   fileprivate static func node(_ name: Located<String>) -> Reader {
     let settings = Reader.section("a node's addresses", example: "{ address: 192.0.2.11 }") { map in
       let address = Reader<IPAddress>.scalar("an IP address", example: "192.0.2.11", AddressText.nodeAddress).located

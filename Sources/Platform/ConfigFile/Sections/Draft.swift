@@ -1,5 +1,5 @@
-// The configuration as it was read, before its parts were compared with each other: every value that can be at fault
-// still knows where it stands, and what could not be read is absent.
+// The configuration as it was read, before the consistency checks. Values keep their positions for diagnostics, and
+// unreadable values are absent.
 
 import BGP
 import Base
@@ -25,7 +25,7 @@ struct Draft {
   var probesAtOnce: Int
   var connectionSync: String?
   var bgp: DraftBGP?
-  /// Where the key `nodes` stands.
+  /// The position of the key `nodes`.
   var nodesPosition: SourcePosition
   var nodes: [DraftNode]
   var groups: [DraftGroup]
@@ -35,7 +35,7 @@ struct Draft {
     ([safety] + groups.map(\.safety)).compactMap { $0 }.filter { $0.value == .quorum }.map(\.position)
   }
 
-  /// Where each address stands.
+  /// The position of each address.
   var places: [IPAddress: SourcePosition] {
     let own = nodes.flatMap { ($0.addresses ?? []) + $0.bind }.map { ($0.value, $0.position) }
     let virtual = groups.flatMap(\.virtualAddresses).map { ($0.value.address, $0.position) }
@@ -60,9 +60,9 @@ struct DraftNode {
   var name: Located<String>
   /// Nil when they could not all be read.
   var addresses: [Located<IPAddress>]?
-  /// What the host binds to in their place; none when that is absent.
+  /// The addresses that the host binds to instead; empty without `bind`.
   var bind: [Located<IPAddress>] = []
-  /// What the host calls interfaces that the groups name otherwise.
+  /// The host's own names for the groups' interfaces.
   var interfaces: [DraftInterface] = []
   var role: Located<Role>?
   var bgp: DraftBGP?
@@ -115,7 +115,7 @@ struct DraftGroup {
   var probes: [DraftProbe]
   var rule: ProbeRule?
   var whenAllFail: GroupSettings.WhenAllFail
-  /// Where the keys `preempt` and `when-all-fail` stand.
+  /// The positions of the keys `preempt` and `when-all-fail`.
   var preemptPosition: SourcePosition?
   var whenAllFailPosition: SourcePosition?
   var onConflict: ConflictRule
@@ -142,13 +142,13 @@ struct DraftPriority {
 /// One entry of `probes:`.
 struct DraftProbe {
   var specification: ProbeSpecification
-  /// Where its settings stand.
+  /// The position of the probe's settings.
   var position: SourcePosition
-  /// Where the value of `weight` stands.
+  /// The position of the value of `weight`.
   var weightPosition: SourcePosition?
-  /// Where the key `on-failure` stands.
+  /// The position of the key `on-failure`.
   var onFailurePosition: SourcePosition?
-  /// Where the key `peers` stands.
+  /// The position of the key `peers`.
   var peersPosition: SourcePosition?
 }
 
