@@ -30,7 +30,7 @@ struct GroupBuilder {
     }
     if !settings.supports(.keepUnhealthy) { settings.whenAllFail = .drop }
     settings.applyRoleDefaults(group)
-    let isHarmless: Bool = settings.mayMoveTwice && settings.obstacleToRideThrough(isGated: draft.gate) == nil
+    let isHarmless = settings.mayMoveTwice && settings.obstacleToRideThrough(isGated: draft.gate) == nil
     settings.rideThrough = group.rideThrough?.value ?? (isHarmless ? GroupSettings.defaultRideThrough : .zero)
     settings.isRideThroughDefault = group.rideThrough == nil
     return settings

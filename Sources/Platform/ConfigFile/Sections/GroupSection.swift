@@ -19,7 +19,7 @@ extension Reader where Value == DraftGroup {
       let interface = map.optional("interface", .interface)
       let addresses: [DraftAddress]? = virtualAddresses(map, on: interface)
       let preferred: [VirtualAddress] = (addresses ?? []).filter(\.isPreferred).map(\.address.value)
-      let hasVIPs: Bool = map.has("virtual-addresses")
+      let hasVIPs = map.has("virtual-addresses")
       let probes = map.optional("probes", Reader<[DraftProbe]>.probes(hasVIPs: hasVIPs).withKeys)
       adviseProbes(map)
       map.accept("judge", for: "require")
@@ -97,7 +97,7 @@ extension Reader where Value == DraftGroup {
     return wish ?? true
   }
 
-  /// Other software has a key for what a probe does here.
+  /// Suggests a probe in place of keys that other software has for the same purpose.
   private static func adviseProbes(_ map: MappingReader) {
     let role: String = map.peek("role") == "replica" ? "replica" : "primary"
     map.hint(
@@ -246,7 +246,7 @@ private struct Written {
     (address, prefixLength, interface) = try AddressText.virtualAddress(text)
   }
 
-  /// The address on its own interface, or else on this one; reports when there is neither.
+  /// Returns the address on its own interface, or else on `other`. Reports an error if there is neither.
   func on(_ other: String?, _ place: Located<Subject>) -> VirtualAddress? {
     guard let interface = interface ?? other else {
       place.value.diagnostics.error(

@@ -23,7 +23,8 @@ extension Reader where Value == DraftProbe {
       guard var probe else { return nil }
       probe.whenFull = whenFull
       checkPeers(map, probe.kind)
-      (probe.consequence, probe.peers) = (consequence, peers)
+      probe.consequence = consequence
+      probe.peers = peers
       return DraftProbe(
         specification: probe,
         position: map.position,
@@ -34,7 +35,7 @@ extension Reader where Value == DraftProbe {
     }
   }
 
-  /// What the others are to ask must be this host's, and something that they can reach.
+  /// A probe that peers run must target a service of this host that they can reach.
   private static func checkPeers(_ map: MappingReader, _ kind: ProbeSpecification.Kind) {
     guard let position = map.keyPosition("peers") else { return }
     guard let endpoint = kind.endpoint else {
@@ -80,7 +81,7 @@ extension Reader where Value == DraftProbe {
 }
 
 extension ProbeSpecification {
-  /// Reads what is asked, how often, and when that is a verdict; nil when nothing is asked, which has been reported.
+  /// Reads a probe's target, schedule and thresholds. Returns nil without a target, which has been reported.
   static func read(_ map: MappingReader, name: String) -> ProbeSpecification? {
     let kind = ProbeKind.read(map)
     let interval = map.optional("interval", .duration(in: .milliseconds(10) ... .seconds(3600)))
@@ -104,7 +105,8 @@ extension ProbeSpecification {
       fall: fall,
       consequence: .ineligible
     )
-    (probe.fastInterval, probe.holdDown) = (fastInterval, holdDown)
+    probe.fastInterval = fastInterval
+    probe.holdDown = holdDown
     if rise == nil, kind.asksRoleOfRedis { probe.formerRise = ProbeDefaults.rise }
     guard let debounce else { return probe }
     if debounce.value > .zero, !kind.canBypassFall {
@@ -166,7 +168,7 @@ extension Reader where Value == PeerRule {
 }
 
 extension Reader where Value == Duration {
-  /// A probe's timeout or quicker pace, neither of which may reach beyond the next attempt.
+  /// Reads a probe's timeout or fast interval. Neither may exceed the interval.
   fileprivate static func duration(from shortest: Duration, within interval: Duration) -> Reader {
     let any = duration(in: shortest ... .seconds(3600), sensible: shortest...max(shortest, interval))
     return Reader { node, subject in

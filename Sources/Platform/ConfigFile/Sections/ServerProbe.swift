@@ -1,5 +1,5 @@
-// The probe of a virtual service is written once for all of its servers: `server` stands for the address of each, and for its port
-// where none follows. So `http: /health`, `tcp: server:8080` and `exec: [ /usr/lib/check, server, port ]` ask one after the other.
+// A virtual service has one probe for all its servers. `server` stands for each server's address, and for its port too
+// unless one follows. Examples are `http: /health`, `tcp: server:8080` and `exec: [ /usr/lib/check, server, port ]`.
 
 import Base
 import Health
@@ -86,7 +86,7 @@ struct ServerProbe {
   /// `server`, or `server:8080`; any other text stays as it is.
   private static func target(_ text: String, _ server: RealServer) -> String {
     let host = server.address.family == .v4 ? "\(server.address)" : "[\(server.address)]"
-    // Where a mark makes the service, the server has no port: the message about that names what was written.
+    // A server of a firewall-mark service has no port. The text is kept, so that the error quotes what was written.
     if text == "server" { return server.port == 0 ? text : "\(host):\(server.port)" }
     return text.hasPrefix("server:") ? host + text.dropFirst("server".count) : text
   }

@@ -14,7 +14,7 @@ struct ServiceCheck {
 
   // MARK: What belongs to the service
 
-  /// Reports servers that cannot be there, and says for which addresses the service is; none when that is unclear.
+  /// Reports servers that do not fit the service, and returns the service's addresses, or none if they are unclear.
   func traffic(_ port: ServicePort?, mark: Int?, _ own: [Located<IPAddress>]?) -> [ServiceTraffic] {
     checkServers()
     for key in ["port", "address"] where map.has("mark") {

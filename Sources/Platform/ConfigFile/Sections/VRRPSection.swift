@@ -5,9 +5,9 @@ import Settings
 import VRRP
 
 enum ElectionProtocol: String {
-  /// The nodes, by their heartbeats.
+  /// The nodes elect the master by heartbeats.
   case baton
-  /// All routers with the same number on the link, by their advertisements.
+  /// All routers on the link with the same VRID elect the master by advertisements.
   case vrrp
 }
 

@@ -6,7 +6,7 @@ import Settings
 /// The value of `virtual-mac:`.
 enum DraftVirtualMAC: Hashable {
   case off
-  /// That of the virtual router whose number is in `virtual-router`.
+  /// The MAC address that follows from the VRID in `virtual-router`.
   case router
   case chosen(HardwareAddress)
 }

@@ -83,7 +83,7 @@ package enum AddressText {
 
   /// The label of an IPv4 address, which has the size of an interface name.
   static func label(_ text: String) throws(UnreadableText) -> String {
-    let isPrintable: Bool = text.utf8.allSatisfy { (byte: UInt8) in byte > 0x20 && byte < 0x7f }
+    let isPrintable = text.utf8.allSatisfy { (byte: UInt8) in byte > 0x20 && byte < 0x7f }
     guard isPrintable, !text.contains("/"), (1...15).contains(text.utf8.count) else {
       throw UnreadableText(
         "expected 1 to 15 ASCII characters without spaces or `/`, found \(quoted(text))",
