@@ -61,11 +61,11 @@ struct LookAlikeCheck {
     var quote: Unicode.Scalar?
     var isEscaped = false
     for (index, scalar) in text.unicodeScalars.enumerated() {
-      let isAfterBlank: Bool = previous == " " || previous == "\t"
+      let isAfterBlank = previous == " " || previous == "\t"
       let beginsValue: Bool = quote == nil && ":-[{,".unicodeScalars.contains(lastVisible)
       if quote == nil, scalar == "#", isAfterBlank { break }
       if let character = LookAlike(scalar) {
-        let isBlank: Bool = ["", " ", "\n"].contains(character.replacement)
+        let isBlank = ["", " ", "\n"].contains(character.replacement)
         // Full-width punctuation belongs in Chinese or Japanese text, but not after ASCII.
         let isMisplaced: Bool = quote == nil && previous.isASCII && character.isFullWidth
         let find = Find(

@@ -1,5 +1,5 @@
-// Readers of single values that are not addresses. Each says what it wanted in the words of the person who writes the
-// file, and, where the intention is clear, what to write.
+// Readers of single values other than addresses. Their errors say in the operator's terms what was expected, and
+// suggest a correction if the intention is clear.
 
 import Base
 
@@ -36,7 +36,7 @@ extension Reader where Value == Int {
 }
 
 extension Reader where Value == Double {
-  /// A share that is less than all, in percent: `99.95` or `99.95%`.
+  /// A percentage below 100: `99.95` or `99.95%`.
   static var percentage: Reader {
     scalar("a percentage", example: "99.95%") { (text) throws(UnreadableText) in
       if let slip = NumberSlips.comma(in: text) { throw slip }

@@ -1,5 +1,5 @@
-// A YAML document as a tree in which every value knows where it stands. Nothing is guessed: a scalar stays the text
-// that was written, and the key that it belongs to decides what it means, so `on` is a word where a word is expected.
+// A YAML document as a tree of values with their positions. No types are guessed: a scalar stays text, and its key
+// decides what it means. So `on` is a word where a word is expected.
 
 import Base
 
@@ -9,7 +9,7 @@ struct YAMLNode {
     let key: Located<String>
     let value: YAMLNode
     /// Whether the value has an anchor, or contains one.
-    var definesAnchor: Bool = false
+    var definesAnchor = false
   }
 
   enum Content {
@@ -32,8 +32,8 @@ struct YAMLNode {
     self.position = position
   }
 
-  /// An alias shares the nodes of its anchor. They learn of the alias one level at a time, so that what is never read is
-  /// never copied.
+  /// An alias shares the nodes of its anchor. They are marked with the alias one level at a time, so that unread nodes
+  /// are never copied.
   var content: Content {
     let line: Int = position.aliasLine
     guard line != 0 else { return written }
@@ -62,7 +62,7 @@ struct YAMLNode {
     if case .empty = written { true } else { false }
   }
 
-  /// What a message says was found.
+  /// Describes the node for an error message.
   var found: String {
     switch written {
     case .scalar(let text): text.isEmpty ? "an empty text" : quoted(text)

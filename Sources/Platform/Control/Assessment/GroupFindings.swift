@@ -41,11 +41,11 @@ extension GroupReport {
   private static let sameFile = "use the same configuration on all nodes"
 
   private func memberFindings(_ member: GroupNodeReport, isHere: Bool) -> [Finding] {
-    let node: String = member.node
+    let node = member.node
     var list: [Finding] = []
     if let count = member.unrouted, count > 0 {
       let part: String = count < virtualAddresses.count ? " for \(counted(count, "VIP"))" : ""
-      let isDown: Bool = member.state == .master && reachableServers.isEmpty
+      let isDown = member.state == .master && reachableServers.isEmpty
       let text: String =
         "\(node) has no BGP session\(part)\(isDown ? ", so the routers do not send clients there" : "")"
       list.add(isDown ? .bad : .warning, text, labels: [node: "lacks a BGP session"])
@@ -70,7 +70,7 @@ extension GroupReport {
     // The master names these VIPs in its own warnings, and a silent link has its own finding.
     let lacking: Int = (member.lacking ?? 0) - silencedAddresses(of: node)
     if node == master, !isHere, lacking > 0 {
-      let count: String = counted(lacking, "VIP")
+      let count = counted(lacking, "VIP")
       list.add(.warning, "nobody serves \(count) that master \(master) cannot use: see `baton status` there")
     }
     return list

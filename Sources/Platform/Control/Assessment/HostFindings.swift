@@ -59,11 +59,11 @@ extension StatusReport {
   }
 
   private func peerFindings(_ peer: NodeReport) -> [Finding] {
-    let name: String = peer.name
+    let name = peer.name
     var list: [Finding] = []
     list.add(.warning, refusedKeyNote(peer) ?? trouble(of: peer))
     for path in peer.paths {
-      let isSilent: Bool = peer.state == .alive && (path.state == .down || path.state == .unknown)
+      let isSilent = peer.state == .alive && (path.state == .down || path.state == .unknown)
       let problem: String? = path.problem ?? (isSilent ? "no heartbeats received" : nil)
       list.add(.warning, problem.map { "path \(path.index) to \(name): \($0)" }, isFault: path.problem != nil)
     }
@@ -75,7 +75,7 @@ extension StatusReport {
       let text: String =
         "\(name) does not receive the heartbeats of \(node); check the firewalls in that direction, and the keys"
       // A node that receives nothing may receive no clients either. Without a quorum it soon makes itself master.
-      let isNeeded: Bool = groups.contains { $0.master == name || $0.master == node && $0.standbys.first?.node == name }
+      let isNeeded = groups.contains { $0.master == name || $0.master == node && $0.standbys.first?.node == name }
       list.add(isNeeded ? .exposed : .warning, text, labels: [name: "does not hear \(node)"])
     }
     if peer.fileRefused == true {
@@ -91,7 +91,7 @@ extension StatusReport {
   }
 
   private func trouble(of peer: NodeReport) -> String? {
-    let name: String = peer.name
+    let name = peer.name
     if groups.contains(where: { $0.heartbeatsBlocked == true && $0.master == name }) {
       return "no heartbeats from \(name)"
     }
@@ -120,7 +120,8 @@ extension StatusReport {
       + "copy the current key file to the node that lacks it, and run `baton reload` there"
   }
 
-  /// That a node lacks a key with which others would sign. A key further down is only the first step of a rotation.
+  /// Warns that a node lacks a key with which others would sign. A key further down the list is only the first step of
+  /// a rotation.
   private func missingKeyNote(_ lacking: NodeReport) -> String? {
     guard let own = lacking.keyIDs, own.count < NodeReport.mostKeys else { return nil }
     for other in nodes {

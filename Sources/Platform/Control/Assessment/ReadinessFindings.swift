@@ -5,7 +5,7 @@ extension GroupReport {
   func readinessFindings(on node: String) -> [Finding] {
     var list: [Finding] = []
     for member in nodes where member.state == .master {
-      let isPostponed: Bool = rideThrough?.hooksWait == true && !probes.contains(where: \.kind.asksService)
+      let isPostponed = rideThrough?.hooksWait == true && !probes.contains(where: \.kind.asksService)
       if member.awaitsHook == true || isPostponed {
         list.add(.warning, "the hooks on \(member.node) have not finished, and no probe shows that its service is up")
       }

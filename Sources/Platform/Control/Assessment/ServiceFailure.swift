@@ -2,7 +2,7 @@
 // state does not show that clients would get no answer there. The result is only displayed: it decides no stop or move.
 
 extension ProbeReport {
-  /// Whether it may stand for something else: a script with a weight is often an operator's preference flag.
+  /// Whether the probe may test something other than the service. A weighted script is often a preference flag.
   fileprivate var isSecondary: Bool { consequence == .ignore || kind == .exec && consequence.isWeight }
 }
 
@@ -14,7 +14,7 @@ extension GroupReport {
       probe in
       member.probes.first { $0.name == probe.name }.map { (probe, $0) }
     }
-    let isVouchedFor: Bool = results.contains { !$0.probe.isSecondary && $0.result.outcome == .passed }
+    let isVouchedFor = results.contains { !$0.probe.isSecondary && $0.result.outcome == .passed }
     return results.first { (probe: ProbeReport, result: PeerProbeReport) -> Bool in
       guard result.outcome.isFailure else { return false }
       // A standby's database is expected to be a replica.

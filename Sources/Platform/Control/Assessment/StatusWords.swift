@@ -10,7 +10,7 @@ package enum Presence {
 extension GroupReport {
   package func member(_ node: String) -> GroupNodeReport? { nodes.first { $0.node == node } }
 
-  /// The role of a node's database, where only that puts the node in the state `fault`, which is then no problem.
+  /// The role of a node's database, if it is the only reason for the state `fault`. Such a fault is harmless.
   package func otherRole(of node: String) -> String? { member(node)?.otherRole?.rawValue }
 
   /// Whether Baton announces its VIPs by BGP.
@@ -41,10 +41,10 @@ extension GroupReport {
       + replicas.map { "\($0.node) (once promoted)" }
   }
 
-  /// What is under way or held back between the nodes, and is no fault.
+  /// Notes on moves that are under way or held back. None of them is a fault.
   package var moveNotes: [String] { rideThroughNotes + drainingNotes + failbackNotes + dampingNotes }
 
-  /// That a better node does not take the group back, and how to end that. It is what the operator asked for, and no warning.
+  /// Says that failback is held, and how to resume it. The operator asked for this, so it is not a warning.
   package var failbackNotes: [String] {
     let note = { (node: String) -> String in
       "failback to \(node) is held after a manual handover; \(handoverAdvice(to: node, "moves it back"))"
@@ -55,7 +55,7 @@ extension GroupReport {
     return lasting ?? nodes.filter { $0.failbackHeld == true }.map { note($0.node) }
   }
 
-  /// That a node does not get the group back yet because of repeated failures, and how to end that.
+  /// Says that repeated failures delay a failback, and how to end the delay.
   package var dampingNotes: [String] {
     nodes.compactMap { (node: GroupNodeReport) -> String? in
       if let wait = patternWait, electedMaster != nil, node.failbackHeld != true, wouldFailBack(to: node.node) {
