@@ -121,7 +121,7 @@ extension StatusReport {
   package func forecast(for group: GroupReport) -> String {
     if let problem = group.failoverProblem { return problem }
     if group.isAnycast {
-      let count: Int = group.reachableServers.count
+      let count = group.reachableServers.count
       guard count > 0 else { return "no node serves and announces it, so the VIPs are down" }
       return "if one of \(count) nodes fails now, the others get its clients once the routers drop its route"
         + (group.usesBGP ? " (after a power failure, that takes the hold time)" : "")
@@ -160,7 +160,7 @@ extension StatusReport {
     if master == node, let own = timeout?.milliseconds, let theirs = other?.timeoutMilliseconds {
       detection += Double(own) - Double(theirs)
     }
-    // To the next 10 ms, so that it stays the same while the network is as it is.
+    // Rounding up to 10 ms keeps the figure stable while the network is unchanged.
     return .milliseconds(Int64((detection / 10).rounded(.up)) * 10)
   }
 }

@@ -52,7 +52,7 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
   package var unknownSeconds: Double
   /// The share of the known time in which the group was served, in percent; nil when nothing is known.
   @Nullable package var availability: Double?
-  /// What it should be; nil when the configuration names no target.
+  /// The availability target; nil if none is configured.
   @Nullable package var target: Double?
   /// The downtime that the target still allows in this period; negative once the target is missed.
   @Nullable package var budgetSeconds: Double?
@@ -152,7 +152,7 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
     for record in returns.sorted(by: { $0.time < $1.time }) where record.time >= from && record.time <= until {
       // Both nodes note a return.
       if times.last.map({ record.time - $0 > Self.sameMoment }) ?? true { times.append(record.time) }
-      // Only the successor knows when it took over; the old master's record leaves the last outage within the limit.
+      // Only the successor knows when it took over. For the old master's record, use the last outage within the limit.
       let took = record.rideThrough?.took
       let earliest: Timestamp = record.time + (.zero - (took ?? limit) - Self.sameMoment)
       let isMoveBack = { (outage: Outage) -> Bool in
@@ -178,7 +178,7 @@ extension Duration {
 /// A percentage with as many digits as it takes to tell it from 100: `99.9987 %`.
 package func percentText(_ percent: Double) -> String {
   guard percent < 100 else { return "100 %" }
-  // Rounded down: what was not reached is not shown.
+  // Rounding down never overstates the availability.
   var scale = 100.0
   while scale < 1_000_000, (percent * scale).rounded(.down) / scale >= 100 - 2 / scale { scale *= 10 }
   return "\((percent * scale).rounded(.down) / scale) %"

@@ -1,5 +1,5 @@
-// By how much the wall clocks of two hosts differ. Their journals have moments in common: one node becomes master in a term, and the
-// other sees it do so.
+// Estimates the offset between two hosts' wall clocks from events that both journals record: one node becomes master in
+// a term, and the other sees it.
 
 import Base
 

@@ -1,5 +1,5 @@
-// The outages that a node has measured and told all others. They are the same in every journal, so they take the place of what a
-// journal merely infers. Journals of 0.1.0 have none, and neither does one that a notice has missed.
+// Outages that one node measured and announced to all others. They are the same in every journal, so they replace
+// inferred outages. They are absent from journals of 0.1.0, and from that of a node that missed the notice.
 
 import Base
 
@@ -61,7 +61,7 @@ struct NotedOutages {
     }
   }
 
-  /// These outages, and those of the inferred ones that none of them stands for, in the order of time.
+  /// Returns the recorded outages and the inferred ones that match none of them, in chronological order.
   ///
   /// - Parameter end: An inferred outage that lasts until then is not over.
   func replacing(_ inferred: [Availability.Outage], until end: Instant) -> [Availability.Outage] {
@@ -70,8 +70,8 @@ struct NotedOutages {
     var first = 0
     for outage in Self.union(inferred + unfinished) {
       while first < noted.count, noted[first].until + Self.tolerance <= outage.from { first += 1 }
-      let isLong: Bool = outage.until >= end || outage.length > Self.tolerance
-      // A long one that begins after a noted one has ended is another outage.
+      let isLong = outage.until >= end || outage.length > Self.tolerance
+      // A long inferred outage that begins after a recorded one has ended is a separate outage.
       let match: Int? = noted[first...].indices.prefix { noted[$0].from < outage.until + Self.tolerance }
         .first { !isLong || outage.from < noted[$0].until }
       guard let match else {
@@ -79,7 +79,7 @@ struct NotedOutages {
         continue
       }
       // The node that measured may have come late, and a host's own journal knows why it fell silent.
-      let isEarlier: Bool = outage.from + Self.tolerance < noted[match].from
+      let isEarlier = outage.from + Self.tolerance < noted[match].from
       if isEarlier { noted[match].from = outage.from }
       if isEarlier || noted[match].cause.origin == .unknown, outage.cause.origin != .unknown {
         noted[match].cause = outage.cause
@@ -88,7 +88,7 @@ struct NotedOutages {
     return Self.union(noted + others + unfinished.filter { $0.until >= end || isUnmeasured($0) })
   }
 
-  /// Whether an outage that was cut off, as by the death of its unhealthy master, is known from no measurement.
+  /// Whether no measurement covers an outage that was cut off, for example by the death of its unhealthy master.
   private func isUnmeasured(_ outage: Outage) -> Bool {
     let begun: Instant = outage.from + Self.tolerance
     return begun < outage.until && !measured.values.contains { $0.from <= begun && begun < $0.until }

@@ -1,7 +1,7 @@
-// When a group was answered for, as the journal of one node tells it.
+// When a group was served, according to one node's journal.
 //
-// A journal knows what its node did, and what it heard of the others. That a master had died it learns late, so the time before is put
-// right then. While the agent was down it knows nothing, and that is neither service nor an outage.
+// A journal records what its node did and heard. The node learns of a master's death late, so the preceding period is
+// corrected then. Time in which the agent was down is unknown, and counts as neither service nor outage.
 
 import Base
 
@@ -25,11 +25,11 @@ package enum Sighting: Hashable, Sendable {
   case shared
   /// The group has been unserved for this long.
   case vacant(for: Duration)
-  /// Another node is gone. It was last heard so long before.
+  /// Another node is gone, and was last heard `silence` ago.
   case lost(String, silence: Duration, OutageCause)
 }
 
-/// How a group stood at each moment, as far as one node knows. Times are of the wall clock.
+/// A group's state over time, as far as one node knows. All times are wall-clock times.
 package struct ServiceHistory: Sendable {
   package enum Standing: Hashable, Sendable {
     case served
@@ -39,7 +39,7 @@ package struct ServiceHistory: Sendable {
     case unknown
   }
 
-  /// How it stood from a moment on.
+  /// The state from a given moment on.
   package struct Span: Hashable, Sendable {
     package let since: Instant
     package let standing: Standing
@@ -52,10 +52,10 @@ package struct ServiceHistory: Sendable {
     case unknown
   }
 
-  /// In the order of time. Before the first, nothing is known.
+  /// The spans in chronological order. Nothing is known before the first.
   package private(set) var spans: [Span] = []
   private var holder = Holder.unknown
-  /// When the agent began, as long as it has not found out how things stand.
+  /// When the agent started; nil once it knows the group's state.
   private var beganAt: Instant?
   /// The last other node that was seen to be master, and since when it has not been heard.
   private var lastMaster: (node: String, term: UInt64, lostAt: Instant?)?
@@ -68,7 +68,7 @@ package struct ServiceHistory: Sendable {
 
   package init() {}
 
-  /// Takes what the journal says next.
+  /// Applies the journal's next sighting.
   package mutating func take(_ sighting: Sighting, at time: Instant) {
     switch sighting {
     case .began:
@@ -80,7 +80,7 @@ package struct ServiceHistory: Sendable {
       holder = .unknown
       beganAt = nil
     case .taken:
-      // It had listened for a master, and there was none.
+      // The node had listened for a master and found none.
       settle(served: false)
       vacantSince = if case .unserved? = spans.last?.standing { spans.last?.since } else { nil }
       wasCutOff = false
@@ -126,7 +126,7 @@ package struct ServiceHistory: Sendable {
     }
   }
 
-  /// Decides how things have stood since the agent began, now that it knows.
+  /// Fills in the state since the agent's start, once it is known.
   private mutating func settle(served: Bool) {
     guard let start = beganAt else { return }
     beganAt = nil

@@ -52,7 +52,7 @@ enum JSONLine {
     }
   }
 
-  /// Looks at the version before anything else, because nothing else need mean the same in another one.
+  /// Checks the version first, because any other field may have a different meaning in another version.
   static func checkVersion(_ line: [UInt8]) throws(ProtocolError) {
     struct Versioned: Decodable { var version: Int }
     let version = try decode(Versioned.self, from: line).version

@@ -27,7 +27,7 @@ package struct DrillPeriods {
       } else if let seconds = mark.drill?.seconds {
         let end: Timestamp = mark.time + .seconds(seconds)
         for group in mark.groups ?? mark.group.map({ [$0] }) ?? [] {
-          let isRenewal: Bool = moveEnd(of: group, to: end, at: mark.time)
+          let isRenewal = moveEnd(of: group, to: end, at: mark.time)
           if !isRenewal { periods[group, default: []].append((mark.time, end)) }
         }
       }
