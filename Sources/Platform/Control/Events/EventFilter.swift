@@ -2,16 +2,16 @@
 
 /// Conditions on events. A nil condition admits every event.
 package struct EventFilter: Hashable, Sendable {
-  /// The group that it concerns, alone or among others.
+  /// The event must concern this group, alone or among others.
   package var group: String?
-  /// The kinds that it may have; none for any.
+  /// The admitted kinds. An empty set admits all.
   package var kinds: Set<EventKind>
-  /// A node that it names.
+  /// The event must name this node.
   package var node: String?
-  /// When it happened at the earliest, and at the latest.
+  /// The earliest and the latest time of the event.
   package var from: Timestamp?
   package var until: Timestamp?
-  /// A record before which it was noted. Only a search of the journal can tell that.
+  /// The event must precede this record. Only a search of the journal can check that.
   package var before: EventPosition?
 
   package init(

@@ -1,5 +1,5 @@
-// What happened, and what came of a command. The journal's records are the same on disk, on the socket and in the
-// log, so that `baton events`, `baton why` and journalctl tell one story in one wording.
+// Events and the results of commands. Records are the same on disk, on the socket and in the log, so that `baton
+// events`, `baton why` and journalctl agree word for word.
 
 /// One line of the journal.
 package struct EventRecord: EventFacts, Codable, Hashable, Sendable {
@@ -61,7 +61,7 @@ extension EventRecord {
   package init(line: [UInt8]) throws(ProtocolError) { self = try JSONLine.decode(EventRecord.self, from: line) }
 }
 
-/// The answer to `why`: how a group came to stand as it does.
+/// The answer to `why`: how a group reached its current state.
 package struct WhyReport: Codable, Hashable, Sendable {
   package var group: GroupReport
   /// When the report was made.
@@ -90,7 +90,7 @@ package struct HandoverReport: Codable, Hashable, Sendable {
   package var to: String
   /// The new term.
   package var term: UInt64
-  /// How long it took from the request to the new master's first word.
+  /// The time from the request until the new master was first heard.
   package var tookMicroseconds: Int64
 
   package init(group: String, from: String?, to: String, term: UInt64, tookMicroseconds: Int64) {
@@ -116,9 +116,9 @@ package struct MaintenanceOutcome: Codable, Hashable, Sendable {
   package var maintenance: MaintenanceReport
   /// The groups that the node goes on holding although in maintenance, because no other node can take them.
   package var stillHeld: [String]
-  /// For those that stay because a standby's configuration lacks VIPs, a sentence that names them; nil when there is none.
+  /// Sentences that name the VIPs that a standby's configuration lacks, for groups that stay for that reason; else nil.
   @Nullable package var obstacles: [String]?
-  /// Why the next start may not know of it, since it could not be written down; nil when it was.
+  /// Why the change could not be saved, so that a restart may lose it; nil if it was saved.
   @Nullable package var stateProblem: String?
 
   package init(

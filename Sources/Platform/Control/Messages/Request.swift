@@ -113,7 +113,7 @@ package struct ServerDrainRequest: Hashable, Sendable {
 }
 
 package struct Request: Hashable, Sendable {
-  /// The version of the protocol that the asker speaks.
+  /// The client's protocol version.
   package var version: Int
   package var command: Command
   /// The action token. With one, it alone decides whether the command is permitted, even for root.
@@ -241,7 +241,8 @@ package struct Request: Hashable, Sendable {
   }
 
   private static func checkMark(_ body: Body) throws(ProtocolError) -> DrillMark? {
-    let (isOn, seconds): (Bool, Int?) = (try require(body.on, "on"), try checkSeconds(body))
+    let isOn: Bool = try require(body.on, "on")
+    let seconds: Int? = try checkSeconds(body)
     let groups: [String] = body.groups ?? []
     guard groups.isEmpty != isOn else { throw .malformed("\"groups\" is needed with \"on\": true, and only then") }
     return isOn ? DrillMark(groups: groups, seconds: try require(seconds, "forSeconds")) : nil

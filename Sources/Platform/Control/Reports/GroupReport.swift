@@ -1,7 +1,7 @@
 // One group as one node sees it. Part of StatusReport's schema; `baton status GROUP --json` prints exactly this.
 
 package struct GroupReport: Codable, Hashable, Sendable {
-  /// The states that operators know (architecture: "Words").
+  /// The states that are shown to operators.
   package enum State: String, Codable, Hashable, Sendable, CaseIterable {
     /// Listening, before taking part.
     case initial = "init"
@@ -38,7 +38,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
 
   /// The manual handover by which the master has the group.
   package struct ManualHandover: Codable, Hashable, Sendable {
-    /// The node to which a handover ends it.
+    /// A handover to this node ends the manual handover.
     package var failbackTo: String
 
     package init(failbackTo: String) { self.failbackTo = failbackTo }
@@ -67,7 +67,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
   /// What is guaranteed when the network splits: with `available` each side may have a master, with `quorum` only one that has a
   /// majority. `vrrp` is like `available`, and anybody on the link may claim to be master.
   package var safety: Safety
-  /// How the voters stand; nil where no master needs them.
+  /// The state of the votes; nil if the master needs none.
   @Nullable package var votes: VoteReport?
   /// What each node says of itself, in the order of the configuration; nodes that take no part are left out.
   package var nodes: [GroupNodeReport]
@@ -99,12 +99,12 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var rideThrough: RideThroughReport? = nil
   /// The nodes whose database is primary; nil unless the group follows one, and empty in a cluster with several writers.
   @Nullable package var primaries: [String]? = nil
-  /// Whether several have been for longer than a switchover takes.
+  /// Whether there have been several primaries for longer than a switchover takes.
   @Nullable package var primaryConflict: Bool? = nil
   @Nullable package var stopObstacle: StopObstacle? = nil
   /// The configured `drain`, or 0; nil from a daemon before 0.3.0.
   @Nullable package var drainMilliseconds: Int64? = nil
-  /// Nil without one, and where the master cannot carry one: with VRRP, and before 0.4.0.
+  /// Nil without a manual handover, or if the master cannot track one: with VRRP, and before 0.4.0.
   @Nullable package var manualHandover: ManualHandover? = nil
   /// The failures that follow the VIP; nil from a daemon before 0.5.0.
   @Nullable package var failurePatterns: [FailurePatternReport]? = nil
@@ -226,7 +226,7 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var term: UInt64?
   /// What its probes found, in the order of the configuration.
   package var probes: [PeerProbeReport]
-  /// What the reporting node found when it asked the service there; nil where it does not ask.
+  /// The results of the reporting node's probes of this node's service; nil if it runs none.
   @Nullable package var found: [PeerProbeReport]?
   /// The group's addresses that this node has in a group of another name, as a text; nil when there are none.
   @Nullable package var elsewhere: String?
@@ -246,7 +246,7 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var full: Bool? = nil
   /// The connections that it still serves as former master; nil when it does not drain.
   @Nullable package var draining: DrainingReport?
-  /// What it has reset in the last seconds despite `drain`; nil when there is nothing.
+  /// The connections that it has reset in the last seconds despite `drain`; nil if there are none.
   @Nullable package var drainLoss: DrainLossReport? = nil
   /// Why it would not take the group over; nil for a master or a standby.
   @Nullable package var noStandbyReason: String? = nil

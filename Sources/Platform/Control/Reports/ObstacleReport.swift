@@ -1,7 +1,7 @@
 // Why the reporting node does not take a group that has no master, and what the operator can do about it.
 
 package struct ObstacleReport: Codable, Hashable, Sendable {
-  /// Like the other two, one or more full sentences.
+  /// Each of the three texts is one or more full sentences.
   package var cause: String
   package var wayOut: String
   /// What can go wrong if the operator takes the way out.

@@ -79,7 +79,7 @@ package struct ProbeReport: Codable, Hashable, Sendable {
   @Nullable package var heldDownUntil: Timestamp?
   /// An upcoming problem, such as a certificate that expires soon.
   @Nullable package var warning: String?
-  /// What the other nodes find; nil where they do not ask.
+  /// The peers' results; nil if they do not run this probe.
   @Nullable package var peers: ProbePeersReport?
   /// Why its latest failure does not move the group; nil if no failure is being excused.
   @Nullable package var excuse: ExcuseReport? = nil

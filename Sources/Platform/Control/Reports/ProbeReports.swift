@@ -36,7 +36,7 @@ package struct ProbesOfGroup: Codable, Hashable, Sendable {
 package struct ProbesOfNode: Codable, Hashable, Sendable {
   package var node: String
   package var probes: [PeerProbeReport]
-  /// What the reporting node found when it asked the service there; nil where it does not ask.
+  /// The results of the reporting node's probes of this node's service; nil if it runs none.
   @Nullable package var found: [PeerProbeReport]?
 
   package init(node: String, probes: [PeerProbeReport], found: [PeerProbeReport]? = nil) {

@@ -39,7 +39,7 @@ enum LegacyTables {
       }
     }
     var chains: [PacketFilter.Chain] = []
-    var offset: Int = 0
+    var offset = 0
     while let rule = LegacyRule(block.dropFirst(40 + offset), at: offset, family) {
       defer { offset += rule.length }
       if let hook = place(36, offset) {
