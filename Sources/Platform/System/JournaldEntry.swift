@@ -6,7 +6,7 @@ import Glibc
 
 /// A log message with its fields, as journald takes it.
 struct JournaldEntry {
-  static let socketPath: String = "/run/systemd/journal/socket"
+  static let socketPath = "/run/systemd/journal/socket"
 
   private var bytes: [UInt8] = []
 

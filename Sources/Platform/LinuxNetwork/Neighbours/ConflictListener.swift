@@ -134,7 +134,7 @@ struct ConflictFilter {
   static func resolution(of targets: [IPAddress], _ family: IPAddress.Family, on interfaces: [Int32]) -> ConflictFilter
   {
     var filter = ConflictFilter()
-    let isARP: Bool = family == .v4
+    let isARP = family == .v4
     let typeOffset: UInt32 = isARP ? 21 : 54
     if !isARP { filter.require(byteAt: 20, 58) }
     filter.pass(wordAt: UInt32(bitPattern: SKF_AD_OFF + SKF_AD_IFINDEX), interfaces.map { UInt32(bitPattern: $0) })
