@@ -34,7 +34,7 @@ package final class Channel: Sendable {
 
   /// Takes over the end that this process was started with; no program started later inherits it.
   ///
-  /// - Throws: When the descriptor is not such an end: the option that names it is not for people.
+  /// - Throws: If the descriptor is not a channel. The option that names it is for internal use only.
   package convenience init(inherited descriptor: Int32) throws(SystemError) {
     let operation = "take over descriptor \(descriptor) as the channel between agent and guardian"
     var type: Int32 = 0
@@ -50,10 +50,10 @@ package final class Channel: Sendable {
   /// The process that made both ends.
   var maker: pid_t { PeerCredentials(of: descriptor)?.process ?? 0 }
 
-  /// What became of a message.
+  /// The result of sending a message.
   package enum Delivery: Equatable {
     case sent
-    /// The reader does not read.
+    /// The buffer is full, because the other end is not reading.
     case full
     /// There is no reader any more.
     case closed
@@ -70,12 +70,12 @@ package final class Channel: Sendable {
     }
   }
 
-  /// What there is to read.
+  /// The result of a read.
   package enum Arrival: Equatable {
     /// A message of this many bytes. An oversized message is truncated, and therefore invalid.
     case message(Int)
     case nothing
-    /// The other end is gone, and all that it said is read.
+    /// The other end has closed, and all its messages have been read.
     case closed
   }
 
@@ -86,7 +86,7 @@ package final class Channel: Sendable {
       if count > 0 { return .message(count) }
       if count == 0 { return .closed }
       switch errno {
-      // The other end died with something unread; the kernel says so once, and what it sent is still there.
+      // The other end died with unread input. The kernel reports that once, and its messages can still be read.
       case EINTR, ECONNRESET: continue
       case EAGAIN: return .nothing
       default: return .closed
@@ -100,7 +100,7 @@ package final class Channel: Sendable {
     return ioctl(descriptor, UInt(SIOCOUTQ), &unread) != 0 || unread == 0
   }
 
-  /// Waits until there may be room for a message, at most so many milliseconds.
+  /// Waits until there may be room for a message, or until the timeout.
   package func waitForRoom(milliseconds: Int32) {
     var poll = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
     _ = Glibc.poll(&poll, 1, milliseconds)

@@ -10,15 +10,15 @@ import LinuxNetwork
 import System
 import VRRP
 
-/// Closes the lease gate that an agent left open; the cause when it could not.
+/// Closes the lease gate that an agent left open. Returns the cause if that fails.
 package typealias GateCloser = () -> String?
 
-/// What was done, and how it went.
+/// The result of releasing an agent's VIPs.
 package struct ReleaseReport: Sendable {
   /// When the death was noticed.
   package var noticed: Instant
   package var time: Timestamp
-  /// From noticing until nothing answered any more and the obituaries were sent.
+  /// The time from noticing the death until the VIPs were silent and the obituaries sent.
   package var took: Duration
   /// How many obituaries were sent.
   package var obituaries: Int
@@ -26,14 +26,14 @@ package struct ReleaseReport: Sendable {
   package var failures: [String]
 }
 
-/// The means to release what an agent holds, made ready while it lives.
+/// Releases an agent's VIPs. It is prepared while the agent is still alive.
 package struct Release {
   private let table: AddressTable?
   private let addresses: [VirtualAddress]
   private let routing: [RoutingEntry]
   private let closeGate: GateCloser?
 
-  /// Nothing to take away.
+  /// Creates a release that has no addresses to remove.
   package init() {
     table = nil
     addresses = []
@@ -50,7 +50,7 @@ package struct Release {
     self.closeGate = closeGate
   }
 
-  /// What closes the gate with this name; opened now, because later each step counts.
+  /// Prepares to close the named gate. It is opened in advance, since every later step delays the failover.
   static func closer(of name: String) -> GateCloser {
     do throws(LeaseGateError) {
       let gate = try LeaseGate(name: name)
@@ -106,7 +106,7 @@ package struct Release {
     }
   }
 
-  /// Where obituaries leave from.
+  /// The source from which obituaries are sent.
   private struct Origin: Hashable {
     let address: IPAddress
     let isVRRP: Bool

@@ -6,12 +6,12 @@ import System
 
 /// The first steps of a batond that was started as root.
 package enum Separation {
-  /// A name for a helper's socket that no other batond has. It is no file, so nothing is left of it.
+  /// A unique name for a helper's socket. The socket is abstract, so it leaves no file behind.
   package static var socketName: String { "@baton-helper-\(getpid())" }
 
   /// Starts a helper that listens under this name.
   ///
-  /// - Returns: Its lifeline: it stays for as long as any process has that open.
+  /// - Returns: The helper's lifeline. The helper runs as long as any process keeps this descriptor open.
   package static func startHelper(_ name: String, _ program: Program) throws(SystemError) -> Int32 {
     let operation = "start a helper"
     let socket = try OwnedDescriptor.socket(
@@ -44,7 +44,7 @@ package enum Separation {
 
   /// Switches user, keeping by default the capabilities for network changes, raw frames and real-time work.
   ///
-  /// - Parameter directories: What the user has to itself; made if missing.
+  /// - Parameter directories: The directories that the user will own. Missing ones are created.
   package static func become(
     _ name: String,
     owning directories: Set<String>,
@@ -64,7 +64,7 @@ package enum Separation {
   /// Gives a directory and batond's files in it to a user. The path is resolved once, by the helper's rule for symlinks.
   static func give(_ directory: String, to user: User) throws(SystemError) {
     try Directories.make(directory, mode: 0o755)
-    let operation: String = "give \(directory) to \(user.name)"
+    let operation = "give \(directory) to \(user.name)"
     let number: Int32
     do throws(Errno) {
       number = try ResolvedPath.resolve(directory).reopen(O_RDONLY | O_DIRECTORY)

@@ -1,5 +1,5 @@
-// What must be written down, on a thread that may wait: a disk can take seconds to sync and a log reader can stop
-// reading, and neither may keep a heartbeat from being sent or `baton status` from being answered.
+// Writes on a thread that may block. A disk can take seconds to sync and a log reader can stall, and neither may delay
+// a heartbeat or `baton status`.
 
 import Control
 import Logging
@@ -15,10 +15,10 @@ package final class DiskWriter: Sendable {
   private let dropped = Atomic<Int>(0)
   private let refusal = Mutex<String?>(nil)
 
-  /// The most log lines that wait; more are dropped, and counted.
+  /// The limit on queued log lines. Further lines are dropped and counted.
   static let capacity = 4096
 
-  /// - Parameter thread: Runs, and does one thing after the other.
+  /// - Parameter thread: Must be running, and execute its work serially.
   package init(logger: Logger, stateDirectory: String, on thread: NIOThreadPool = .single()) {
     self.logger = logger
     self.stateDirectory = stateDirectory
@@ -52,8 +52,8 @@ package final class DiskWriter: Sendable {
     }
   }
 
-  /// Writes the state file, and then says whether it is written. A disk that refuses is reported once, until it takes
-  /// the file again.
+  /// Writes the state file, and then reports whether that succeeded. A failure is logged only once until a write
+  /// succeeds again.
   package func save(_ state: StateFile, completion: @escaping @Sendable (Bool) -> Void = { _ in }) {
     thread.submit { [self] _ in
       var refusal: String?
@@ -77,10 +77,10 @@ package final class DiskWriter: Sendable {
     }
   }
 
-  /// Why the state file could not be written the last time; nil when it was.
+  /// The error of the last write of the state file; nil if it succeeded.
   package var stateProblem: String? { refusal.withLock(\.self) }
 
-  /// Calls back, on the writer's thread, when all that was asked before is written.
+  /// Calls back on the writer's thread once all earlier writes have finished.
   package func flush(_ completion: @escaping @Sendable () -> Void) {
     thread.submit { _ in completion() }
   }
@@ -99,7 +99,7 @@ extension Logger.Level {
 }
 
 extension NIOThreadPool {
-  /// One thread that does one thing after the other.
+  /// A single thread that executes work serially.
   package static func single() -> NIOThreadPool {
     let thread = NIOThreadPool(numberOfThreads: 1)
     thread.start()

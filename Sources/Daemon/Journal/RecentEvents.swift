@@ -1,5 +1,4 @@
-// What happened, kept for the questions that come afterwards: `events` and `why`. It is kept on the control loop, so
-// that a curious client cannot hold up a heartbeat.
+// Keeps recent events for `events` and `why`. They live on the control loop, so that a query cannot delay a heartbeat.
 
 import Control
 import Election
@@ -11,14 +10,14 @@ struct RecentEvents {
 
   private(set) var records: [EventRecord] = []
   private var lastSequence: UInt64 = 0
-  /// How many groups the records about many of them name, and how many they may.
+  /// The number of group names in records that cover several groups, and its limit.
   private var names = 0
   private static let mostNames = 100_000
   private var repetitions = Repetitions()
   /// The names of the groups with `mode: anycast`.
   var anycastGroups: Set<String> = []
 
-  /// Whether anything was noted in the present window, which is to be ended then.
+  /// Whether the current window has any records, and so needs to be ended.
   var hasWindow: Bool { !repetitions.isEmpty }
 
   /// Stores the node's events of one moment. Repetitions are only counted.
@@ -37,7 +36,7 @@ struct RecentEvents {
     keep { event.record(sequence: $0, at: time) }
   }
 
-  /// Begins the next window, and keeps for each sort of record that was held back how many there were.
+  /// Begins the next window, and stores a count for each sort of suppressed record.
   mutating func endWindow() -> [EventRecord] {
     repetitions.endWindow().map { count, last in
       append(

@@ -1,6 +1,5 @@
-// A fight over an address, or a service that flaps, says the same thing many times a second. The first records tell
-// what happens. Of those that follow, one in each window says how many they were, so that neither the log nor the
-// journal loses what else happened.
+// An address conflict or a flapping service repeats an event many times a second. The first records are kept, and the
+// rest become one count per window, so that they do not push other events out of the log and the journal.
 
 import Control
 
@@ -8,8 +7,8 @@ import Control
 struct Repetitions {
   /// How many records of one sort a window lets through.
   static let burst = 8
-  /// How many sorts of records about hooks a window tells apart by their group. Those of a thousand groups would leave
-  /// nothing else in the journal, and the status has the last run of each.
+  /// The limit on sorts of hook records that a window tracks per group. The hooks of a thousand groups would fill the
+  /// journal, and the status shows the last run of each anyway.
   static let mostHooks = 100
 
   /// Records are of one sort if they differ only in numbers.
@@ -27,7 +26,7 @@ struct Repetitions {
       }
     }
 
-    /// Makes it the same for all groups.
+    /// Removes the group's name, so that the records of all groups compare equal.
     mutating func dropGroup() {
       guard let name = group.take() else { return }
       message.removeAll { $0 == "\(name):" }
@@ -43,7 +42,7 @@ struct Repetitions {
   private var counts: [Sort: Count] = [:]
   private var hooks = 0
 
-  /// Whether nothing was said in this window.
+  /// Whether this window has no records.
   var isEmpty: Bool { counts.isEmpty }
 
   /// Whether a record is to be kept and shown.
@@ -66,8 +65,8 @@ struct Repetitions {
 
   /// Begins the next window.
   ///
-  /// - Returns: The last record of each sort that was held back, and how many there were. What goes on like that is
-  ///   only summed up from then on.
+  /// - Returns: The last suppressed record of each sort, and their count. A sort that keeps repeating is only counted
+  ///   from then on.
   mutating func endWindow() -> [(count: Int, last: EventRecord)] {
     let held = counts.values.compactMap(\.held).sorted { $0.last.time < $1.last.time }
     counts = counts.compactMapValues { $0.held == nil ? nil : Count(passed: Self.burst) }

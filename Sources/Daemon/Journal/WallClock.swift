@@ -1,18 +1,18 @@
-// The wall clock is set now and then: by hand, or by NTP after a start without a battery. What was noted before has
-// wrong times then, by as much as the clock was set.
+// The wall clock may be stepped by hand, or by NTP after a boot without a battery. The times of earlier records are
+// then wrong by the size of the step.
 
 import Base
 import Control
 import System
 
-/// Notices that the wall clock was set, by a clock that never is.
+/// Detects steps of the wall clock by comparing it with the boot clock.
 struct WallClock {
   private var difference: Duration?
 
   /// Smaller differences are slewing, not a step.
   static let tolerance: Duration = .milliseconds(500)
 
-  /// By how much the clock was set since the last call; nil when it was not.
+  /// Returns the size of the step since the last call, or nil if there was none.
   ///
   /// - Parameter boot: The time since the boot.
   mutating func step(_ now: Timestamp = .now, boot: Instant = BootClock.now) -> Duration? {
@@ -26,7 +26,7 @@ struct WallClock {
 
 /// Corrects the times of records from before a clock step, as far back as the agent's start.
 struct ClockCorrection {
-  /// The kinds of records that it must not miss.
+  /// The kinds of records that the correction needs to see.
   static let kinds: Set<EventKind> = [.clock, .start]
 
   private var error: Duration = .zero
@@ -41,7 +41,7 @@ struct ClockCorrection {
     }.reversed()
   }
 
-  /// Takes the record before the last one.
+  /// Corrects one record. Records must be passed newest first.
   mutating func correct(_ record: EventRecord) -> EventRecord {
     var corrected: EventRecord = record
     corrected.time = record.time + error

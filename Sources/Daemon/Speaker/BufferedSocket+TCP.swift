@@ -22,7 +22,7 @@ extension BufferedSocket {
     let socket = BufferedSocket(owning: number)
     sendAsNetworkControl(number, family, hopLimit: hopLimit)
     setSocketOption(number, level: Int32(IPPROTO_TCP), TCP_NODELAY, to: 1)
-    // A temporary address would take the session with it when it expires.
+    // A temporary source address would break the session when it expires.
     if family == .v6 { setSocketOption(number, level: Int32(IPPROTO_IPV6), addressPreferences, to: publicSource) }
     // A router that sends keepalives and reads nothing would never learn of a withdrawal (RFC 9687).
     let patience = Int32(clamping: max(peer.holdTime, BGPSession.connectTimeout * 2).nanoseconds / 1_000_000)
@@ -48,9 +48,9 @@ extension BufferedSocket {
     return index
   }
 
-  /// Has each segment signed and checked (RFC 2385).
+  /// Enables TCP MD5 signatures (RFC 2385).
   private func sign(for router: SocketName, with password: [UInt8]) throws(SystemError) {
-    let operation: String = "set the TCP MD5 password"
+    let operation = "set the TCP MD5 password"
     guard password.count <= TCP_MD5SIG_MAXKEYLEN else { throw SystemError(operation, code: EINVAL) }
     var option = tcp_md5sig()
     option.tcpm_keylen = UInt16(password.count)
@@ -87,9 +87,8 @@ extension BufferedSocket {
 
   /// This host's end of the connection.
   var localAddress: IPAddress? {
-    var (storage, length): (sockaddr_storage, socklen_t) = (
-      sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size)
-    )
+    var storage = sockaddr_storage()
+    var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
     return withUnsafeMutableBytes(of: &storage) { (bytes: UnsafeMutableRawBufferPointer) in
       let name: UnsafeMutablePointer<sockaddr>? = bytes.baseAddress?.assumingMemoryBound(to: sockaddr.self)
       return getsockname(descriptor, name, &length) == 0 ? IPAddress(UnsafePointer(name)) : nil

@@ -10,7 +10,7 @@ final class BufferedSocket {
   private let owner: OwnedDescriptor
   private var unsent: ArraySlice<UInt8> = []
 
-  /// The most that is read at once, so that no peer keeps the loop to itself.
+  /// The limit for one read, so that no peer monopolises the loop.
   private static let portion: Int = 64 << 10
 
   init(owning descriptor: Int32) { owner = OwnedDescriptor(owning: descriptor) }
@@ -18,7 +18,7 @@ final class BufferedSocket {
   /// How many bytes wait for the other end to read.
   var backlog: Int { unsent.count }
 
-  /// What to wait for.
+  /// The events to poll for.
   var interest: pollfd {
     pollfd(fd: descriptor, events: Int16(unsent.isEmpty ? POLLIN : POLLIN | POLLOUT), revents: 0)
   }
@@ -36,9 +36,10 @@ final class BufferedSocket {
     unsent = count == unsent.count ? [] : unsent.dropFirst(max(count, 0))
   }
 
-  /// What has arrived, which may be nothing; nil when the other end has closed.
+  /// Returns the bytes received, possibly none, or nil if the other end has closed.
   func read() throws(Errno) -> [UInt8]? {
-    var (count, code): (Int, Int32) = (0, 0)
+    var count = 0
+    var code: Int32 = 0
     let bytes: [UInt8] = withUnsafeTemporaryAllocation(of: UInt8.self, capacity: Self.portion) { room in
       count = recv(descriptor, room.baseAddress, room.count, Int32(MSG_DONTWAIT))
       code = errno
@@ -50,7 +51,7 @@ final class BufferedSocket {
 }
 
 extension [pollfd] {
-  /// Waits until one of them is ready, at most until then.
+  /// Waits until a descriptor is ready or the deadline passes.
   package mutating func wait(until deadline: Instant) {
     let milliseconds: Int64 = (Swift.max((deadline - BootClock.now).nanoseconds, 0) + 999_999) / 1_000_000
     _ = poll(&self, nfds_t(count), Int32(clamping: milliseconds))

@@ -22,7 +22,7 @@ package final class LeaseTimer: Sendable {
   }
 
   package func set(until end: Instant) {
-    // Zero would switch it off.
+    // Zero would disarm the timer.
     let (seconds, rest) = max(end.nanoseconds, 1).quotientAndRemainder(dividingBy: 1_000_000_000)
     var time = itimerspec(
       it_interval: timespec(),

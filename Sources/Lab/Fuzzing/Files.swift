@@ -8,8 +8,8 @@ import KeepalivedImport
 import Wire
 
 enum Files {
-  /// Promises that a file is either right, and can be reported on and run, or that at least one error says where it is
-  /// wrong, in printable words and in the order of the file. The encoding changes nothing.
+  /// Checks that a file is either valid, and can be reported on and run, or yields at least one error with its
+  /// position. Errors must be printable and in file order. The encoding must not affect the result.
   static func feed(configuration bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     let configuration: NodeConfiguration
     do throws(ConfigurationErrors) {
@@ -29,7 +29,7 @@ enum Files {
     return true
   }
 
-  /// Promises the same of a key file, and that its keys are written as lines that read the same.
+  /// Checks the same for a key file, and that its keys survive being written and read back.
   static func feed(keys bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     let keys: [SharedKey]
     do throws(ConfigurationErrors) {
@@ -44,7 +44,7 @@ enum Files {
     return true
   }
 
-  /// Promises that a file of keepalived is either read, or that something says why not, in printable words.
+  /// Checks that a keepalived file is either read, or refused with a printable reason.
   static func feed(keepalived bytes: [UInt8]) throws(BrokenPromise) -> Bool {
     // Form feeds separate the file from those that it may include, which are called `1`, `2` and so on.
     let parts: [ArraySlice<UInt8>] = bytes.split(separator: 0x0c, maxSplits: 3, omittingEmptySubsequences: false)
@@ -55,8 +55,10 @@ enum Files {
     var options = ImportOptions(nodes: nodes)
     options.keepsVRRP = bytes.count % 2 == 1
     // Lower limits are reached by more inputs, and a run that uses them up is not taken for a hang.
-    (options.limits.bytes, options.limits.generatedLines) = (64 << 10, 500)
-    (options.limits.includedFiles, options.limits.hosts) = (50, 4)
+    options.limits.bytes = 64 << 10
+    options.limits.generatedLines = 500
+    options.limits.includedFiles = 50
+    options.limits.hosts = 4
     let result = Import(Array(files.prefix(1)), options: options) { pattern, _ in
       files.filter { pattern == "*" || $0.path == pattern }
     }

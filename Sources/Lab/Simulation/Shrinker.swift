@@ -1,5 +1,5 @@
-// Makes a failing history smaller: takes away what it fails without, until nothing can be taken away any more (delta
-// debugging: Zeller and Hildebrandt 2002). Whatever still breaks a promise of the same kind is kept.
+// Shrinks a failing scenario by removing parts for as long as it still breaks a promise of the same kind (delta
+// debugging: Zeller and Hildebrandt 2002).
 
 import Base
 
@@ -14,13 +14,13 @@ package struct Outcome: Sendable {
   package let changes: [String]
   package let events: Int
   package let promotions: Int
-  /// The time that passed in the world, and how much of it nobody lived through.
+  /// The simulated time, and how much of it was skipped.
   package let time: Duration
   package let skipped: Duration
 }
 
 extension Scenario {
-  /// Lives through the scenario.
+  /// Runs the scenario.
   package func run(keepsLines: Bool = false, exceptions: Exceptions = .standard) -> Outcome {
     let world: World
     do {
@@ -75,8 +75,8 @@ private struct Shrinker {
     return true
   }
 
-  /// Whether a promise of the same kind is broken. Whatever is taken away, some expectation is not met: it must be the same
-  /// one, and by the same hosts.
+  /// Whether a promise of the same kind is broken. Almost any removal fails some expectation, so the same expectation
+  /// must fail on the same hosts.
   private func isSame(_ other: Violation) -> Bool {
     guard violation.check == "Expectation" else { return other.check == violation.check }
     return other.check == violation.check
@@ -84,7 +84,7 @@ private struct Shrinker {
   }
 
   mutating func shrink() {
-    // Whatever is broken before the calm does not need it.
+    // A violation that occurs before the calm does not depend on it.
     var candidate = best
     if let calm = best.commands.firstIndex(of: .calm) { candidate.commands.removeSubrange(calm...) }
     _ = take(candidate)
@@ -96,14 +96,14 @@ private struct Shrinker {
     }
   }
 
-  /// How many commands may go. Where an expectation is what fails, what it rests on stays as it is: the calm and what follows,
-  /// or the last time that passes before it.
+  /// The number of commands that may be removed. A failed expectation keeps what it depends on: the calm and all that
+  /// follows, or the last wait before the expectation.
   private var loose: Int {
     guard Self.expectations.contains(violation.check) else { return best.commands.count }
     return best.commands.firstIndex(of: .calm) ?? best.commands.lastIndex { $0.isAction }.map { $0 + 1 } ?? 0
   }
 
-  /// What an expectation that is not met is called.
+  /// The names of the checks that report a failed expectation.
   private static let expectations = ["Expectation", "I3", "Flapping"]
 
   private mutating func simplifyPlan() -> Bool {
@@ -137,7 +137,7 @@ private struct Shrinker {
     return isSmaller
   }
 
-  /// Joins times that follow each other, and halves what is long.
+  /// Merges consecutive waits, and halves long ones.
   private mutating func shortenTimes() -> Bool {
     var isSmaller = false
     var index = 0
@@ -165,7 +165,7 @@ private struct Shrinker {
 }
 
 extension Command {
-  /// Whether it does something, other than to wait and to look.
+  /// Whether the command changes something, as opposed to waiting or checking.
   fileprivate var isAction: Bool {
     switch self {
     case .advance, .skip, .mark, .expect, .await, .judge: false

@@ -21,7 +21,7 @@ package struct Transcript: Sendable {
 
   init(keepsLines: Bool) { self.keepsLines = keepsLines }
 
-  /// Notes what happened at a place: a host, the hand of fate (`──`), or the clients' view (`══`).
+  /// Records an event of a host, of the scenario (`──`), or of the clients' view (`══`).
   mutating func note(_ text: String, at place: String, _ now: Int64) {
     mix(UInt64(bitPattern: now))
     mix(fnv1a(text.utf8))
@@ -29,7 +29,7 @@ package struct Transcript: Sendable {
     lines.append("\(Self.time(now))  \(place.padded(to: 4)) \(text)")
   }
 
-  /// No line follows: what still comes of a moment in which a promise was broken explains nothing.
+  /// Ends the transcript, because events after a violation do not help to explain it.
   mutating func end() { isEnded = true }
 
   /// Mixes a value into the fingerprint.
@@ -96,7 +96,7 @@ private struct Course {
   }
 }
 
-/// The words for what an agent notes.
+/// The wording of an agent's events.
 package func text(of event: Event) -> String {
   switch event {
   case .transition(let group, let from, let to, let term, let reason):

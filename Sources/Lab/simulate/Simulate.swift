@@ -1,4 +1,4 @@
-// The simulation's command: runs seeds or scenarios, and says what it takes to see a failure again.
+// The simulation's command: runs seeds or scenarios, and prints how to reproduce a failure.
 
 import ArgumentParser
 import Base
@@ -59,7 +59,7 @@ struct Seeds: ParsableCommand {
 
   @OptionGroup var fingerprints: Fingerprints
 
-  /// How long nothing is heard of a run that goes well.
+  /// The interval between progress reports.
   private static let silence = Duration.seconds(600)
 
   func run() throws {
@@ -91,7 +91,7 @@ struct Seeds: ParsableCommand {
           tally.report()
           throw ExitCode.failure
         }
-        // A soak that is stopped has said what it found.
+        // Flush, so that the findings survive if the soak is stopped.
         fflush(nil)
       }
       seed += stride
@@ -121,7 +121,7 @@ struct Tally {
     time += outcome.time
   }
 
-  /// What this process has used. A search is as thorough on a busy machine as on an idle one, and only takes longer.
+  /// This process's CPU time. With it, a search is as thorough on a busy machine as on an idle one.
   static var processorTime: Duration { .seconds(ProcessUsage.current.processorSeconds) }
 
   func report() {
@@ -169,7 +169,7 @@ struct Run: ParsableCommand {
         ? try Self.read(transcript) == outcome.transcript.map { $0 + "\n" }.joined()
         : Scenario.kept(in: text) == outcome.changes
       print("\(file): \(outcome.violation.map { "\($0)" } ?? (isSame ? "the same" : "another course"))")
-      // Should the next one crash, this is known all the same.
+      // Flush, so that this result survives if the next scenario crashes.
       fflush(nil)
     } else if keep, outcome.violation == nil {
       let lines = text.split(separator: "\n", omittingEmptySubsequences: false).prefix { $0 != Scenario.end }

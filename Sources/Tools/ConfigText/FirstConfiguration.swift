@@ -34,7 +34,7 @@ package struct FirstConfiguration: Hashable, Sendable {
       self.address = try AddressText.nodeAddress(address)
     }
 
-    /// The name itself, if a node may have it.
+    /// Returns the name if it is valid for a node.
     package static func checkedName(_ name: String) throws(UnreadableText) -> String {
       try Name.check(name, "node")
       return name
@@ -52,7 +52,7 @@ package struct FirstConfiguration: Hashable, Sendable {
 
   package struct Probe: Hashable, Sendable {
     package let name: String
-    /// The key that says how, such as `tcp` or `http`.
+    /// The key of the probe's kind, such as `tcp` or `http`.
     package let key: String
     package let target: String
     /// Further keys with their values, as the file has them.
@@ -232,7 +232,7 @@ extension FirstConfiguration {
       """
   }
 
-  /// The first host has the greatest one.
+  /// The nodes' priorities. The first node has the highest.
   package var priorities: [Int] {
     nodes.indices.map { 200 - 100 * $0 / max(nodes.count - 1, 1) }
   }

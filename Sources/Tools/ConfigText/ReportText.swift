@@ -44,7 +44,7 @@ extension ConfigurationReport {
           + "\(probeWait.readable)"
       )
     }
-    // Any host allows that many.
+    // Every host allows 1,024 open files.
     if configuration.openFiles > 1024 {
       lines.append(
         "Files       up to \(configuration.openFiles) file descriptors, limited by the service's LimitNOFILE="
@@ -56,7 +56,7 @@ extension ConfigurationReport {
 }
 
 extension ConfigurationReport {
-  /// How long an outage lasts where the nodes elect; each group says it where VRRP does.
+  /// The length of an outage under Baton's election. VRRP groups report their own.
   private var failoverLines: [String] {
     guard groups.contains(where: { $0.settings.supports(.quorum) }) else { return [] }
     return [
@@ -139,7 +139,7 @@ extension ConfigurationReport.Lease {
 }
 
 extension ConfigurationReport.Group {
-  /// Whether there can be a time at which no node may hold the group on account of its probes.
+  /// Whether the group's probes can make all nodes ineligible at once.
   private var mayFailEverywhere: Bool {
     ranking.count > 1 && (settings.rule != nil || settings.probes.contains { $0.consequence == .ineligible })
   }
@@ -187,12 +187,12 @@ extension ConfigurationReport.Group {
     }
   }
 
-  /// - Parameter routes: What is said of its routes.
+  /// - Parameter routes: The text about the group's routes.
   fileprivate func lines(wait: Duration, routes: [String]) -> [String] {
     var lines = ["Group \(settings.name)"]
     lines += settings.virtualAddresses.map { "  VIP       \($0)" }
     for entry in settings.resources {
-      // Of services there is more to say, and that follows.
+      // Services are described in detail below.
       if case .service = entry { continue }
       lines.append("  with      \(entry)")
     }
@@ -304,7 +304,8 @@ extension ConfigurationReport.Probe {
 extension ConfigurationReport.Askers {
   /// Names the peers that also probe the service, and how soon they find it unhealthy.
   fileprivate func lines(_ rule: PeerRule?, _ error: Duration, _ hang: Duration) -> [String] {
-    let (error, hang) = ((error + delay).readable, (hang + delay).readable)
+    let error = (error + delay).readable
+    let hang = (hang + delay).readable
     let bound = "within \(error) on errors, within \(hang) on timeouts"
     let names = nodes.joined(separator: ", ")
     return [
@@ -317,7 +318,7 @@ extension ConfigurationReport.Askers {
 }
 
 extension Hook {
-  /// What waits for it.
+  /// Describes what waits for this hook.
   fileprivate var consequence: String {
     switch self {
     case .master, .backup, .fault, .conflict, .serverUp, .serverDown: "nothing waits for it"

@@ -9,12 +9,12 @@ import Settings
 struct RoutedText {
   let configuration: NodeConfiguration
 
-  private static let indentation: String = "            "
+  private static let indentation = "            "
 
   var speakerLines: [String] {
     guard let speaker: BGPSettings = configuration.settings.bgp else { return [] }
     let id: String = speaker.routerID.map { ", router ID \($0)" } ?? ""
-    let own: String = "BGP         AS \(speaker.autonomousSystem)\(id); this node announces VIPs and learns no routes"
+    let own = "BGP         AS \(speaker.autonomousSystem)\(id); this node announces VIPs and learns no routes"
     return [own] + speaker.peers.map { Self.indentation + describe($0, from: speaker.autonomousSystem) }
   }
 
@@ -37,8 +37,8 @@ struct RoutedText {
 
   private func masterTexts(_ group: GroupSettings) -> [String] {
     let speakers: [BGPSettings] = speakers(of: group)
-    let first: String = "the master announces by BGP\(communities(group)); each move takes the routers' delay longer"
-    let rest: String = "a crashed master's route stays for up to \(holdTime(speakers))"
+    let first = "the master announces by BGP\(communities(group)); each move takes the routers' delay longer"
+    let rest = "a crashed master's route stays for up to \(holdTime(speakers))"
     if let delay: Duration = speakers.first?.prependDelay {
       return [
         first,

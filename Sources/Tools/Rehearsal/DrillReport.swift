@@ -48,7 +48,7 @@ package struct DrillReport: Encodable, Sendable {
     let message: String
   }
 
-  /// All the time without answers, at the target that had the most of it.
+  /// The total time without answers at the worst target.
   struct TotalOutage: Codable, Hashable, Sendable {
     let target: String
     let milliseconds: Int
@@ -91,7 +91,7 @@ package struct DrillReport: Encodable, Sendable {
   @Nullable var totalOutage: TotalOutage? = nil
   /// Why the drill has stopped.
   @Nullable var failure: Failure? = nil
-  /// All that is not as the drill found it.
+  /// The changes that the drill has left behind.
   var leftovers: [String] = []
   /// Lasting effects and limits of the measurement, which do not fail the drill.
   var notes: [String] = []

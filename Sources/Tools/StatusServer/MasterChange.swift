@@ -61,7 +61,7 @@ struct MasterChange: Hashable, Sendable {
   private struct Reader {
     private struct Tenure {
       var master: String
-      /// Why it ended, where that was noted before the successor was known.
+      /// Why the master gave up the group, if that was recorded before the successor was known.
       var end: (isPlanned: Bool, cause: String?)?
       var spansRestart = false
     }
@@ -115,7 +115,7 @@ struct MasterChange: Hashable, Sendable {
       change.isPlanned = former.end?.isPlanned
       change.cause = former.end?.cause
       change.wasMissed = former.spansRestart
-      // A master whose agent ends without a word has failed.
+      // A master whose agent exited without logging a stop has failed.
       if former.spansRestart, former.master == node, former.end == nil { change.isPlanned = false }
       changes.append(change)
     }

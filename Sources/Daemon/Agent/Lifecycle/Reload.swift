@@ -190,7 +190,7 @@ struct LoadedConfiguration: Sendable {
       return UnappliedFile(path: path, cause: .unsafe, reason: reason)
     }
     guard !changes.isEmpty else { return nil }
-    let reason: String = "\(changes.joined(separator: ", ")) cannot change while batond runs; restart it"
+    let reason = "\(changes.joined(separator: ", ")) cannot change while batond runs; restart it"
     return UnappliedFile(path: path, cause: .needsRestart, reason: reason)
   }
 

@@ -1,5 +1,4 @@
-// How the control socket comes to be where clients look for it, so that no moment exists in which the wrong user could
-// connect, and so that two daemons never share a runtime directory.
+// Creates the control socket so that the wrong user can never connect, and two daemons never share a runtime directory.
 //
 // A lock file beside the socket decides which daemon owns the directory; the kernel releases it when its holder dies.
 // Only the holder may remove a stale socket file, and only if no process listens on it. Owner and mode are set between
@@ -11,9 +10,9 @@ import Synchronization
 import System
 
 package enum ControlServerError: Error, Hashable, Sendable {
-  /// Another daemon serves this runtime directory; its process if known.
+  /// Another daemon serves this runtime directory. Its PID is given if known.
   case alreadyServed(runtimeDirectory: String, process: Int32?)
-  /// Something that is no socket is in the socket's place.
+  /// The socket's path exists, but is not a socket.
   case notASocket(path: String)
   case pathTooLong(path: String)
   /// The group that may read does not exist.
@@ -40,10 +39,10 @@ extension ControlServerError: CustomStringConvertible {
 /// A bound control socket and the lock on its directory.
 final class ControlListener: Sendable {
   let path: String
-  /// The descriptors that are still this value's to close; nil when handed over or closed.
+  /// The descriptors that this value must still close; nil once handed over or closed.
   private let descriptors: Mutex<(socket: Int32?, lock: Int32?)>
 
-  /// The group that may read where the configuration names none, if the host has it; the Debian package makes it.
+  /// The default group with read access, used if it exists. The Debian package creates it.
   private static let defaultGroup = "baton"
 
   /// Locks the runtime directory (made if missing) and binds its control socket, which does not listen yet.
@@ -69,7 +68,7 @@ final class ControlListener: Sendable {
     release()
   }
 
-  /// The bound socket; from now on the caller's. nil when it was taken before.
+  /// Transfers ownership of the bound socket to the caller. Returns nil if it was already taken.
   func takeSocket() -> Int32? {
     descriptors.withLock { descriptors in
       defer { descriptors.socket = nil }
@@ -113,7 +112,7 @@ final class ControlListener: Sendable {
       close(descriptor)
       throw isHeld ? .alreadyServed(runtimeDirectory: runtimeDirectory, process: process) : error
     }
-    // The holder's process, for the message that a second daemon prints; the lock holds without it.
+    // The PID is only for a second daemon's error message; the lock works without it.
     let text = Array("\(getpid())\n".utf8)
     _ = ftruncate(descriptor, 0)
     _ = pwrite(descriptor, text, text.count, 0)
@@ -147,7 +146,7 @@ final class ControlListener: Sendable {
     }
   }
 
-  /// Gives the socket to a group, by the helper where this process may not.
+  /// Changes the socket's group, through the helper if this process lacks the permission.
   private static func share(_ path: String, with group: UInt32) throws(ControlServerError) {
     var status = stat()
     guard lstat(path, &status) != 0 || status.st_gid != group else { return }
@@ -184,6 +183,6 @@ final class ControlListener: Sendable {
 }
 
 extension ControlServerError {
-  /// The failure of the call just made: reads `errno`.
+  /// Builds the error for the last system call from `errno`.
   fileprivate static func last(_ operation: String) -> ControlServerError { .system(.last(operation)) }
 }

@@ -146,7 +146,9 @@ extension Snapshot {
     switch answer {
     case .notAsked: break
     case .awaited: report.answer = .awaited
-    case .withheld(let holder): (report.answer, report.holder) = (.withheld, holder)
+    case .withheld(let holder):
+      report.answer = .withheld
+      report.holder = holder
     case .granted(let until):
       report.answer = .granted
       report.remainingMilliseconds = milliseconds(until: until)
@@ -154,7 +156,7 @@ extension Snapshot {
     return report
   }
 
-  /// What an arbiter that does not answer means, and nodes that do not vote where there is one.
+  /// Describes the missing votes and their consequence in a cluster with an arbiter, which may itself be silent.
   private func missingVotes(_ missing: [String], with loss: ArbiterLoss, isServed: Bool) -> [String] {
     let risk: String = isServed ? "a node failure now would take the VIPs down: " : ""
     let words = missing.isEmpty ? nil : abstention(of: missing)
@@ -176,12 +178,12 @@ extension Snapshot {
 
   private var strayEndpoints: [String] { arbiter?.strayEndpoints.map { [$0] } ?? [] }
 
-  /// That the arbiter is about to fail.
+  /// A warning if the arbiter is about to fail.
   private var arbiterWarning: [String] { arbiter?.warning.map { ["the arbiter's \($0)"] } ?? [] }
 
   private func abstention(of nodes: [String]) -> String { sentence(nodes, "does not vote", "do not vote") }
 
-  /// What one node does, or several do.
+  /// Joins the nodes' names with the singular or the plural of a verb phrase.
   private func sentence(_ nodes: [String], _ one: String, _ several: String) -> String {
     "\(nodes.joined(separator: " and ")) \(nodes.count == 1 ? one : several)"
   }
@@ -223,7 +225,7 @@ extension Snapshot {
     return ["\(words); " + (spare == 0 ? "if one more fails, the VIPs go down" : "\(spare) more may fail")]
   }
 
-  /// What keeps a backup from taking over that nothing else on the page tells.
+  /// The obstacles to a backup's takeover that the status shows nowhere else.
   private func hindrances(of group: GroupStatus) -> [String] {
     switch group.hindrance {
     case .promotionRefused?, .linkFading?: ["this host would not take over: \(group.hindrance.map { "\($0)" } ?? "")"]
@@ -244,7 +246,7 @@ extension Snapshot {
     return more > 0 ? shown + ["\(more) more addresses cannot be served here"] : shown
   }
 
-  /// The routes and rules that the addresses are served without.
+  /// The routes and rules that are missing while the addresses are served.
   private func missingRouting(of group: GroupStatus) -> [String] {
     guard !missingRouting.isEmpty else { return [] }
     return group.settings.routing.compactMap { entry in
@@ -285,7 +287,7 @@ extension Snapshot {
         DrainingReport(connections: $0.connections, remainingMilliseconds: max(-milliseconds(since: $0.deadline), 0))
       }
     }
-    // A master's drain is only wanted.
+    // A master's drain has been requested, but has not begun.
     guard let record = group.records[index], record.state != .master, let drain = record.drain else { return nil }
     return DrainingReport(
       connections: drain.connections.map { Int($0) },
@@ -293,7 +295,7 @@ extension Snapshot {
     )
   }
 
-  /// What this node finds when it asks a group's service on another one; nil when it does not ask.
+  /// The result of probing a group's service on another node; nil if this node does not probe it.
   private func found(of node: String, in group: GroupStatus) -> [PeerProbeReport]? {
     let found = group.health.probes.compactMap { probe in
       probe.peers.first { $0.node == node }.map { peer in

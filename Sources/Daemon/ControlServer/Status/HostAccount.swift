@@ -63,11 +63,11 @@ struct HostAccount {
     return report
   }
 
-  /// Adds it to the report on the node's part in a group.
+  /// Adds these facts to the report on the node's part in a group.
   func completing(_ report: GroupNodeReport, in group: GroupStatus, ranking: [Int]) -> GroupNodeReport {
     var report: GroupNodeReport = report
     report.rank = ranking.firstIndex(of: index).map { $0 + 1 }
-    // Verdicts have positions and no names.
+    // Verdicts are matched by position, so they cannot be read if the probe lists differ.
     if let list = group.records[index]?.probeList, list != group.settings.probeList {
       report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: .unknown) }
     }
@@ -92,7 +92,7 @@ struct HostAccount {
     return report
   }
 
-  /// That the node takes no part in comparing promotions.
+  /// Returns a warning if the node takes no part in comparing promotions.
   func promotionWarning(in group: GroupStatus) -> String? {
     guard group.primaries != nil, group.settings.vrrp == nil, let record = group.records[index], record.priority > 0,
       record.role == nil,

@@ -37,11 +37,11 @@ package struct Snapshot: Sendable {
   package var unansweredEchoes: [String: [String]] = [:]
   /// Warnings about the VRRP advertisements that each group has received recently.
   package var routerWarnings: [WireID: [String]] = [:]
-  package var isRealtime: Bool = false
+  package var isRealtime = false
   package var gate: GateState = .off
   /// Why the lease is renewed by transactions.
   package var renewalProblem: String?
-  /// The process that watches this one; nil while there is none.
+  /// The guardian process; nil while there is none.
   package var guardian: pid_t?
   package var measurements = Measurements()
   package var connections = ConnectionCounts()

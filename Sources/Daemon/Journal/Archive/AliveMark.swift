@@ -1,5 +1,5 @@
-// Until when the agent was alive. A journal that ends says nothing of why: a quiet night and a power cut look the same.
-// So a mark beside it is renewed every few seconds.
+// Records when the agent was last alive, in a file that is rewritten every few seconds. The journal alone cannot tell a
+// quiet night from a power cut.
 
 import Base
 import Control
@@ -10,9 +10,9 @@ import System
 /// The last sign of life of an agent, on disk.
 package struct AliveMark: Codable {
   var time: Timestamp
-  /// The boot of the host (random(4), boot_id).
+  /// The host's boot ID (random(4), boot_id).
   var boot: String
-  /// Whether the agent has ended in order.
+  /// Whether the agent shut down cleanly.
   var hasLeft: Bool
 
   static let name = "alive.json"
@@ -40,7 +40,7 @@ package struct AliveMark: Codable {
 
   private static let length = 160
 
-  /// The present boot of this host.
+  /// The host's current boot ID.
   static var presentBoot: String {
     let content = try? FileContent(path: "/proc/sys/kernel/random/boot_id", limit: 4_096)
     return String(decoding: content?.bytes.prefix { $0 != UInt8(ascii: "\n") } ?? [], as: UTF8.self)

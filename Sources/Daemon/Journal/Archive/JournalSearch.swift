@@ -1,5 +1,5 @@
-// Looks through a journal from its end, and keeps only what is asked for. To decode a line costs a hundred times as
-// much as to look for a word in it, so lines that cannot matter are not decoded.
+// Searches a journal backwards for matching records. Decoding a line costs a hundred times as much as a substring
+// search, so lines that cannot match are not decoded.
 
 import Base
 
@@ -9,7 +9,7 @@ import Glibc
 /// One search for the last records that a filter admits.
 struct JournalSearch {
   private let filter: EventFilter
-  /// The record at which the search begins, until it is met.
+  /// The record at which the search begins; nil once it is reached.
   private var awaited: EventPosition?
   /// How many more records are wanted.
   private var room: Int
@@ -20,7 +20,7 @@ struct JournalSearch {
   private var correction = ClockCorrection()
   /// The time of the last record that was looked at.
   private var reached: Timestamp?
-  /// One of these stands in each line that matters; none when all lines do.
+  /// Every relevant line contains one of these words. Empty if all lines are relevant.
   private var words: [String] = []
 
   /// - Parameter present: The records that the agent has in its memory, oldest first.
@@ -40,14 +40,13 @@ struct JournalSearch {
 
   var isDone: Bool { room <= 0 }
 
-  /// Whether what is older than the last record lies before the filter's time. The clock may have been wrong by then,
-  /// but hardly by more than a day.
+  /// Whether all remaining records are too old for the filter. This allows for a clock that was wrong by up to a day.
   var isPast: Bool {
     guard let from = filter.from, let reached else { return false }
     return reached + .seconds(86_400) < from
   }
 
-  /// Takes whole lines that stand before all that were taken.
+  /// Searches whole lines, which must precede all lines searched so far.
   mutating func take(lines: ArraySlice<UInt8>) {
     guard mayMatter(lines) else { return }
     for line in lines.split(separator: UInt8(ascii: "\n")).reversed() where !isDone {
@@ -70,7 +69,7 @@ struct JournalSearch {
     reached = record.time
     guard filter.admits(record) else { return }
     found.append(record)
-    // A page is about as large whatever its records are.
+    // A record with many groups counts as several, so that pages have similar sizes.
     room -= 1 + (filter.before == nil ? 0 : (record.groups?.count ?? 0) / 16)
   }
 
@@ -84,7 +83,7 @@ struct JournalSearch {
   private func mayMatter(_ bytes: ArraySlice<UInt8>) -> Bool {
     guard !words.isEmpty else { return true }
     let text: [UInt8] = Array(bytes) + [0]
-    // A power cut may have left zeros, behind which strstr(3) does not look.
+    // A power cut may have left zero bytes, at which strstr(3) stops.
     return strlen(text) < bytes.count || words.contains { strstr(text, $0) != nil }
   }
 }

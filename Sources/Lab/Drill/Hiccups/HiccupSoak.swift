@@ -40,7 +40,8 @@ package struct HiccupSoak: Sendable {
     let changes: Int = agent.stateChanges(on: cluster.beta)
     narrate("hiccups: \(connections.count) connections stay open for \(duration.readable)")
     let end: Instant = MonotonicClock.now + duration
-    var (told, broken): (Set<Substring>, Int) = ([], 0)
+    var told: Set<Substring> = []
+    var broken = 0
     var timeouts: [TimeoutReport] = []
     while MonotonicClock.now < end {
       MonotonicClock.sleep(until: min(MonotonicClock.now + Self.period, end))

@@ -39,7 +39,7 @@ package struct FloodMeasurement: Sendable {
     return findings
   }
 
-  /// Floods, and does so again where the machine itself has stood still for longer than a lease has to spare.
+  /// Runs a flood, and repeats it if the machine itself stalled for longer than the lease's margin.
   private func judge(_ kind: FloodKind, _ plan: ClusterPlan, _ workspace: Workspace, _ narrate: (String) -> Void)
     throws(DrillError) -> Finding
   {
@@ -83,7 +83,7 @@ package struct FloodMeasurement: Sendable {
   }
 
   private func flood(_ kind: FloodKind, _ plan: ClusterPlan, _ workspace: Workspace) throws(DrillError) -> Outcome {
-    // Agents that have lost a lease hold back for a while, so each flood has new ones.
+    // Agents that have lost a lease hold back for a while, so each flood gets fresh agents.
     let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { cluster.tearDown() }
     try cluster.settle()
@@ -129,7 +129,7 @@ package struct FloodMeasurement: Sendable {
 }
 
 extension EventRecord {
-  /// Whether a master gives a group up against its will. Where nothing else fails it has lost its lease: the event `lease` tells that
-  /// only where its kernel was first to notice.
+  /// Whether a master gave up a group unplanned, which here means that it lost its lease. The event `lease` is not
+  /// enough, because it appears only if the kernel noticed first.
   var isForcedStepDown: Bool { transition?.from == .master && transition?.isPlanned == false }
 }

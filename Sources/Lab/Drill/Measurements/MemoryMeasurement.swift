@@ -101,7 +101,7 @@ package struct MemoryMeasurement: Sendable {
 
   private func reportOverFullJournal(on host: Host, pid: Int) throws(DrillError) -> Finding {
     let outages: Int = try fillJournal(of: host)
-    // Begins the peak anew (proc_pid_clear_refs(5)).
+    // Resets the peak (proc_pid_clear_refs(5)).
     try Tool.run(["sh", "-c", "echo 5 > /proc/\(pid)/clear_refs"])
     let before = Memory(of: pid)
     let began = MonotonicClock.now

@@ -14,7 +14,7 @@ package struct ScaleMeasurement: Sendable {
     package var groups: Int
     /// How many addresses each group has.
     package var addresses = 1
-    /// Until all addresses are there after the start.
+    /// The budget from the start until all addresses are assigned.
     var start: Duration?
     /// From power-off to the last address on the other host, besides two heartbeat intervals and the kernel's own time.
     var powerOff: Duration?
@@ -53,14 +53,14 @@ package struct ScaleMeasurement: Sendable {
     }()
   }
 
-  /// The product.
+  /// The build of Baton to measure.
   package let agent: Baton
   package var loads = Load.all
   /// The time between two heartbeats.
   package var interval = ClusterSettings.defaultInterval
   /// Whether a third host is a witness, and each group needs a majority.
   package var hasWitness = false
-  /// How long nothing happens.
+  /// The length of the idle period.
   package var duration: Duration = .seconds(60)
 
   package init(agent: Baton) { self.agent = agent }
@@ -193,9 +193,9 @@ package struct ScaleMeasurement: Sendable {
     return MonotonicClock.now - began
   }
 
-  // MARK: Looking
+  // MARK: Observing
 
-  /// Waits until the better host has all addresses, and a moment more.
+  /// Waits until the preferred host has all addresses, and a moment more.
   private func settle(_ load: Load, _ cluster: Cluster<ClusterPlan>) throws(DrillError) {
     MonotonicClock.sleep(for: .seconds(1))
     _ = try time(since: MonotonicClock.now, until: cluster.hosts[0], has: load, cluster)
@@ -207,7 +207,8 @@ package struct ScaleMeasurement: Sendable {
   {
     let daemon: ChildProcess = try cluster.daemon(on: host)
     let isThere = MonotonicClock.wait(atMost: .seconds(60)) {
-      // To list thousands again and again would take a core from the agents, and the lock of the addresses.
+      // Listing thousands of addresses repeatedly would compete with the agents for a core and the kernel's address
+      // lock.
       routes(of: daemon) >= load.total && addresses(on: host) >= load.total
     }
     guard isThere else {

@@ -1,4 +1,4 @@
-// When an agent changes its mind about a service: its journal, followed over the control socket, by the drill's clock.
+// Follows an agent's journal over the control socket, and times each change of a probe's verdict by the drill's clock.
 
 import Base
 import Control
@@ -13,9 +13,9 @@ package final class VerdictWatch: Sendable {
     package let time: Instant
     /// The probe's name.
     package let probe: String
-    /// Whether the service is now held to be well.
+    /// Whether the service now counts as healthy.
     package let isPassing: Bool
-    /// What the attempt found that decided it, in the journal's words.
+    /// The result of the deciding attempt, in the journal's words.
     package let outcome: String
   }
 
@@ -25,7 +25,7 @@ package final class VerdictWatch: Sendable {
   /// Starts following.
   package init(_ client: ControlClient) throws(DrillError) {
     let worker = try Worker(realtimePriority: 10) { [self] () throws(DrillError) in
-      // It ends when the agent does: by then nobody listens any more.
+      // The stream ends when the agent exits, and by then its result is not needed.
       try? client.follow(.events(since: nil, limit: ControlProtocol.maximumEventLimit, follow: true)) {
         (response) throws(ControlError) in
         let now = MonotonicClock.now

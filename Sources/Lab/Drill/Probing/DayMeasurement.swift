@@ -1,5 +1,5 @@
-// A day without a false alarm, compressed: as many attempts as a day has seconds, at the shortest interval, several
-// probes side by side, of healthy servers.
+// Checks that a day of probing healthy servers raises no false alarm. To save time, a day's attempts (one per second)
+// run at the shortest interval, spread over parallel probes.
 
 import Base
 import Control
@@ -12,16 +12,15 @@ struct DayMeasurement {
   /// How many attempts of each kind.
   let attempts: Int
 
-  /// The time between two attempts of a probe, in whole milliseconds; and the longest that one may take, since it may
-  /// not be longer.
+  /// The probe interval, in whole milliseconds. It is also the timeout, which may not exceed the interval.
   let pace: Duration
 
   private var rhythm: String {
     let span = "\(pace.nanoseconds / 1_000_000)ms"
     return "interval: \(span), timeout: \(span), rise: 1, fall: 3, on-failure: ignore"
   }
-  /// What is asked at the same time, and by how many probes each. The last two are servers that fork or interpret for
-  /// each answer, and are asked apart from the others.
+  /// The kinds that are probed together, and the number of probes for each. The last two servers fork or run an
+  /// interpreter for each answer, so they are probed separately.
   static let shifts: [(kinds: [ProbeKind], probes: Int)] = [
     ([.http, .https, .haproxy, .tcp], 4), ([.exchange, .redis, .dns, .udp], 4), ([.postgres], 2),
     ([.grpc], 2),
@@ -33,7 +32,7 @@ struct DayMeasurement {
     var outcomes: Set<String> = []
   }
 
-  /// Lives through the day.
+  /// Runs all attempts.
   func run(_ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var findings: [Finding] = []
     for shift in Self.shifts {
@@ -69,7 +68,7 @@ struct DayMeasurement {
     let begin = MonotonicClock.now
     var now = before
     func count(_ kind: ProbeKind) -> UInt64 { (now[kind]?.attempts ?? 0) - (before[kind]?.attempts ?? 0) }
-    // At most five times as long as the rhythm says.
+    // Wait at most five times the expected duration.
     let limit = pace * (attempts / probes) * 5 + .seconds(10)
     while MonotonicClock.now - begin < limit, kinds.contains(where: { count($0) < UInt64(attempts) }) {
       MonotonicClock.sleep(for: .milliseconds(500))

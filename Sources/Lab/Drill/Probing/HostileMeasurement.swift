@@ -8,7 +8,7 @@ import Testbed
 /// Measures an agent under hostile servers.
 struct HostileMeasurement {
   let agent: Baton
-  /// How long it is watched with them, and without.
+  /// How long the agent is watched with hostile servers, and again without them.
   let duration: Duration
 
   private static let rhythm = "interval: 1s, timeout: 1s, rise: 1, fall: 3, on-failure: ignore"
@@ -20,7 +20,7 @@ struct HostileMeasurement {
   /// The heartbeat gaps and the memory use during one period.
   private struct Stretch {
     var gaps: [Duration] = []
-    /// The most memory, in KiB.
+    /// The peak memory use, in KiB.
     var memory = Usage()
   }
 
@@ -96,8 +96,8 @@ struct HostileMeasurement {
     return stretch
   }
 
-  /// Judged is the memory that is the agent's own. Pages of the program's file come in as its code for this and that
-  /// failure runs for the first time; they are the kernel's to drop, and no server can make them more than the file has.
+  /// Only the agent's own memory is judged. Pages of the executable are loaded as each error path first runs, but the
+  /// kernel can drop them, and the file's size limits them.
   private func memory(_ title: String, _ calm: Stretch, _ storm: Stretch) -> Finding {
     let own = storm.memory.anonymous - calm.memory.anonymous
     let resident = storm.memory.resident - calm.memory.resident
@@ -134,11 +134,11 @@ struct HostileMeasurement {
 /// The memory of a process, in KiB.
 private struct Usage {
   var resident = 0
-  /// The part that is its own.
+  /// The part that no file backs.
   var anonymous = 0
 }
 
-/// Reads the memory of a process all the while.
+/// Samples the memory of a process continuously.
 private final class Meter: Sendable {
   private let worker: Worker
   private let peak: Peak
@@ -162,7 +162,7 @@ private final class Meter: Sendable {
     }
   }
 
-  /// The most of each, once the time is over.
+  /// Returns the peak values once sampling has ended.
   func most() throws(DrillError) -> Usage {
     try worker.join()
     return peak.usage.withLock { $0 }

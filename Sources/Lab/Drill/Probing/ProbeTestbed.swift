@@ -59,7 +59,7 @@ struct ProbeTestbed {
   /// The agent's own process, without its guardian.
   var agentProcess: ProcessIdentity? { cluster.daemons[host]?.processes(.agent).first }
 
-  /// How the probes stand, by their names; none while the agent cannot be asked.
+  /// The probes' reports by name; empty while the agent does not answer.
   var probes: [String: ProbeReport] {
     let groups = (try? agent.client(of: host).status())?.groups ?? []
     return Dictionary(groups.flatMap(\.probes).map { ($0.name, $0) }) { first, _ in first }
@@ -67,7 +67,7 @@ struct ProbeTestbed {
 
   /// Waits until probes pass.
   ///
-  /// - Throws: When they do not come to: there is nothing to judge then.
+  /// - Throws: If they do not pass in time, since nothing can be measured then.
   func waitUntilHealthy(_ names: some Collection<String>) throws(DrillError) {
     var unhealthy: [String] = []
     let isHealthy = MonotonicClock.wait(atMost: .seconds(20), every: .milliseconds(50)) {

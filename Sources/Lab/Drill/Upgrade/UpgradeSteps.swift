@@ -64,7 +64,7 @@ final class UpgradeSteps {
     }
   }
 
-  // MARK: - What is done
+  // MARK: - Steps
 
   /// Gives a host another release as a package does: first the file, then a restart, which hands over.
   private func restart(_ host: Host, as release: Release) throws(DrillError) {
@@ -129,7 +129,7 @@ final class UpgradeSteps {
     try release.agent.install(on: host)
   }
 
-  // MARK: - What comes of it
+  // MARK: - Checks
 
   private func step(_ title: String, _ body: () throws(DrillError) -> Void) throws(DrillError) {
     upgrade.narrate(title)

@@ -13,7 +13,7 @@ package enum Spawn {
   ///
   /// - Parameters:
   ///   - arguments: The program and its arguments.
-  ///   - descriptors: What become its standard input, output and error; nil is /dev/null.
+  ///   - descriptors: Its standard input, output and error; nil means /dev/null.
   ///   - leadsGroup: Whether it gets a process group of its own.
   package static func start(
     _ arguments: [String],
@@ -30,7 +30,7 @@ package enum Spawn {
         posix_spawn_file_actions_addopen(&actions, Int32(number), "/dev/null", O_RDWR, 0)
       }
     }
-    // Not all that a library opens is closed by exec(2), and a listener that a child holds goes on listening.
+    // Libraries do not always set close-on-exec, and an inherited listener would keep its port open.
     posix_spawn_file_actions_addclosefrom_np(&actions, 3)
 
     var attributes = posix_spawnattr_t()
@@ -63,7 +63,7 @@ package enum Spawn {
   }
 }
 
-/// A program that is run to its end for what it does or says.
+/// Runs programs to completion, and collects their output.
 package enum Tool {
   /// Runs a program and waits for its end.
   ///

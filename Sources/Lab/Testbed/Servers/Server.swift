@@ -16,7 +16,7 @@ package enum Server: String, CaseIterable, Sendable {
   case unbound
   /// The reference implementation of gRPC's health service, in Python.
   case grpc
-  /// nginx with a certificate that is about to end; the last, so that it need not last long.
+  /// nginx with a certificate that expires soon. It starts last, so that the certificate can be short-lived.
   case nginxExpiring = "nginx-expiring"
 
   /// The port that it listens on.
@@ -34,7 +34,7 @@ package enum Server: String, CaseIterable, Sendable {
     }
   }
 
-  /// The signal by which it is asked to stop in an orderly way.
+  /// The signal that stops the server gracefully.
   var stopSignal: Int32 {
     switch self {
     case .web, .nginx, .nginxTLS, .nginxExpiring: SIGQUIT
@@ -63,12 +63,12 @@ package enum Server: String, CaseIterable, Sendable {
     return nil
   }
 
-  /// Where its files lie.
+  /// The server's directory.
   package func directory(on host: Host) -> String {
     self == .web ? host.directory : "\(host.directory)/\(rawValue)"
   }
 
-  /// Its command line; what it needs in its directory is made first.
+  /// Prepares the server's directory, and returns its command line.
   ///
   /// - Parameter fallback: The command line of a web server to use where nginx is not installed; see `Service`.
   func command(on host: Host, fallback: [String]?) throws(DrillError) -> [String] {
@@ -101,10 +101,10 @@ package enum Server: String, CaseIterable, Sendable {
     }
   }
 
-  /// How long the certificate of `nginxExpiring` lasts: long enough for a lab to be built and all to be well.
+  /// The lifetime of the certificate of `nginxExpiring`: long enough for a lab to start and become healthy.
   static let briefly: Duration = .seconds(30)
 
-  // MARK: - What they need
+  // MARK: - Prerequisites
 
   /// Where etc/dev/install-dependencies puts Python's modules: `.build/python`. The programs are two directories
   /// deeper; tests run in the one above.

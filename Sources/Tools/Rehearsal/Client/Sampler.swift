@@ -130,7 +130,7 @@ final class Sampler: Sendable {
     for call in calls { close(call.socket) }
   }
 
-  /// Nil while the call goes on.
+  /// Returns nil while the attempt is in progress.
   private func advance(_ call: inout Call) -> Reading.Outcome? {
     var code: Int32 = 0
     var size: socklen_t = 4
@@ -147,7 +147,7 @@ final class Sampler: Sendable {
     var buffer = [UInt8](repeating: 0, count: 16 << 10)
     let count: Int = recv(call.socket, &buffer, buffer.count, 0)
     guard count > 0 else { return .refused }
-    // As much as "HTTP/1.1 200".
+    // This is the length of "HTTP/1.1 200".
     response += buffer.prefix(min(count, 12 - response.count))
     call.response = response
     guard response.count == 12 else { return nil }

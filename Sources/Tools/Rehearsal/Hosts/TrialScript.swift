@@ -8,15 +8,15 @@ struct TrialScript {
   let trial: Trial
   let node: NodeView
 
-  static let unit: String = "baton-drill.service"
+  static let unit = "baton-drill.service"
   /// The name has an underscore, because `baton-drill` would be the gate's table in a cluster named "drill".
-  static let table: String = "inet baton_drill"
+  static let table = "inet baton_drill"
 
   /// A shell function that signals processes only if they still belong to batond.service, since PIDs are reused.
   private static let signal: String =
     #"signal() { for id in "${@:2}"; do grep -q '/batond\.service$' "/proc/$id/cgroup" || return; done; kill -s "$@"; }"#
-  private static let resume: String = "systemctl kill --signal=CONT batond.service"
-  private static let start: String = "systemctl start batond.service"
+  private static let resume = "systemctl kill --signal=CONT batond.service"
+  private static let start = "systemctl start batond.service"
 
   private var agent: String { node.agent.map { "\($0)" } ?? "none" }
   private var both: String { "\(node.guardian.map { "\($0)" } ?? "none") \(agent)" }
@@ -88,7 +88,8 @@ struct TrialScript {
       "add chain \(Self.table) leaving { type filter hook postrouting priority 440; }",
     ]
     for family in trial.addresses.map(\.family).uniqued() {
-      let (set, header): (String, String) = ("vips_\(family.label)", family == .v4 ? "ip" : "ip6")
+      let set = "vips_\(family.label)"
+      let header: String = family == .v4 ? "ip" : "ip6"
       let elements: [String] = trial.addresses.filter { $0.family == family }.map(\.description)
       lines += [
         "add set \(Self.table) \(set) { type \(family.label)_addr; timeout \(seconds)s; }",

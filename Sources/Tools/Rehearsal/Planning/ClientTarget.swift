@@ -2,7 +2,7 @@ import Base
 import Health
 import Settings
 
-/// One question that the client repeats to one VIP.
+/// One request that the client repeatedly sends to one VIP.
 struct ClientTarget: Hashable, Sendable, CustomStringConvertible {
   enum Kind: Hashable, Sendable {
     case ping
@@ -25,7 +25,7 @@ struct ClientTarget: Hashable, Sendable, CustomStringConvertible {
     var requests: [Kind] = []
     for probe in group.probes {
       guard let port = probe.kind.endpoint?.port, probe.kind.traits.allowsBareConnections else { continue }
-      // Other methods may change something.
+      // Other HTTP methods may have side effects.
       if case .http(let http) = probe.kind, http.tls == nil, ["GET", "HEAD"].contains(http.method) {
         if named.isEmpty || named.contains(port) { requests.append(.http(http)) }
       }

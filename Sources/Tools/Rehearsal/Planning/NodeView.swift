@@ -27,11 +27,11 @@ struct NodeView: Sendable {
     var failingProbes: [String] = []
     /// Whether the last attempt of a probe has failed, whatever its verdict.
     var hasFailedAttempt = false
-    /// The rest of the time that this node's open connections were promised.
+    /// The remaining drain time of this node's open connections.
     var drainTime: Duration?
   }
 
-  /// By the host's clock.
+  /// The time of the status, by the host's clock.
   var time = Timestamp(milliseconds: 0)
   var fingerprint = ""
   var problems: [String] = []
@@ -128,7 +128,8 @@ struct ClusterView: Sendable {
   func changes(since before: ClusterView) -> [String] {
     var changes: [String] = []
     for group in Set(before.nodes.values.flatMap(\.groups.keys)).sorted() {
-      let (was, now): ([String], [String]) = (before.masters(of: group), masters(of: group))
+      let was: [String] = before.masters(of: group)
+      let now: [String] = masters(of: group)
       if was != now {
         let place: String = now.isEmpty ? "no node that answers" : now.joined(separator: " and ")
         let remedy: String = was.count == 1 ? "; run `baton handover \(group) --to \(was[0])`" : ""

@@ -16,7 +16,7 @@ struct TrialRunner {
   /// A lost node reaches no successor until its own VIPs expire, so a client on it does not see what others see.
   var isClientLost: Bool { trial.fault == .loss && trial.master == site.localNode }
 
-  /// The return follows whatever becomes of the first step.
+  /// Runs the trial. The return step runs even if the first step fails.
   ///
   /// - Returns: The two steps, and the client's readings across both.
   /// - Parameters:
@@ -70,7 +70,8 @@ struct TrialRunner {
       ended: .now
     )
     var judge = StepJudge(trial, isReturn: isReturn, groups: groups, before: before)
-    var (view, verdict): (ClusterView, StepJudge.Verdict?) = (before, nil)
+    var view: ClusterView = before
+    var verdict: StepJudge.Verdict? = nil
     var connections: DrillReport.Connections?
     let began: Duration = site.console.now
     do throws(RolloutError) {

@@ -35,7 +35,7 @@ extension DrillReport {
   }
 
   private var failedVerdict: [String] {
-    let reason: String = "Failed: \(failure?.message ?? "the cluster is not as the drill found it")"
+    let reason = "Failed: \(failure?.message ?? "the cluster is not as the drill found it")"
     guard let outage = totalOutage else { return [reason] }
     let time: String = outage.milliseconds.readableMilliseconds
     if !outage.ended {

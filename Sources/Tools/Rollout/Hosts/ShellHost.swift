@@ -11,9 +11,9 @@ final class ShellHost: RemoteHost {
   private let session: ShellSession
 
   /// Exit statuses of `baton`. The scripts below also use `absent` for a missing file.
-  private static let absent: Int = 3
-  private static let invalidFile: Int = 5
-  private static let unknownCommand: Int = 64
+  private static let absent = 3
+  private static let invalidFile = 5
+  private static let unknownCommand = 64
 
   init(node: String, _ session: ShellSession) {
     self.node = node
@@ -140,7 +140,7 @@ final class ShellHost: RemoteHost {
   func hazards(of bytes: [UInt8], at place: DaemonLocation, asking addresses: [String]) throws(RolloutError)
     -> [HazardReport]?
   {
-    let trial: String = "/run/.baton-apply.check"
+    let trial = "/run/.baton-apply.check"
     let (status, output) = try run(
       [
         "set -e", #"trial=$1"#, #"trap 'rm -f "$trial"' EXIT"#, #"printf %s "$2" | base64 -d >"$1""#,

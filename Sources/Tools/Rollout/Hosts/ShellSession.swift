@@ -21,13 +21,13 @@ package final class ShellSession {
   /// The account that has logged in, before sudo.
   private(set) var user: String?
 
-  /// How long the shell outlives a connection that has fallen silent, in seconds. With it ends its lock.
-  static let idleTimeout: Int = 30
-  private static let replyMark: String = "baton-reply"
-  private static let readyMark: String = "baton-ready"
-  private static let connectionMark: String = "baton-connection"
-  private static let userMark: String = "baton-user"
-  private static let passwordPrompt: String = "baton-password:"
+  /// How many seconds the shell outlives a silent connection. Its lock is released when it exits.
+  static let idleTimeout = 30
+  private static let replyMark = "baton-reply"
+  private static let readyMark = "baton-ready"
+  private static let connectionMark = "baton-connection"
+  private static let userMark = "baton-user"
+  private static let passwordPrompt = "baton-password:"
   /// Twice the largest configuration, encoded.
   private static let longestReply: Int = 64 << 20
 
@@ -54,7 +54,7 @@ package final class ShellSession {
     ].joined(separator: "; ")
   }
 
-  /// Our end of the shell's standard input and output, which a second thread keeps from falling silent.
+  /// Our end of the shell's standard input and output. A second thread sends keepalives on it.
   private final class Channel: Sendable {
     let descriptor: OwnedDescriptor
     private let sending = Mutex<Void>(())
@@ -88,7 +88,7 @@ package final class ShellSession {
   /// Waits until the shell is ready, and answers sudo's prompts. Nothing else is sent until then, since sudo would take it
   /// for a password. False if the shell does not start.
   func begin(password: (_ wasRefused: Bool) -> [UInt8]?) -> Bool {
-    var hasAnswered: Bool = false
+    var hasAnswered = false
     for _ in 0..<1000 {
       guard let line = nextLine(orPrompt: true) else { return false }
       let words: [Substring] = String(decoding: line, as: UTF8.self).split(separator: " ")
@@ -142,7 +142,7 @@ package final class ShellSession {
   }
 
   private func nextLine(orPrompt: Bool = false) -> [UInt8]? {
-    var searched: Int = 0
+    var searched = 0
     var chunk = [UInt8](repeating: 0, count: 64 << 10)
     while unread.count <= Self.longestReply {
       if let end = unread[searched...].firstIndex(of: UInt8(ascii: "\n")) {
@@ -180,7 +180,7 @@ package final class ShellSession {
 
 /// Runs a program from PATH with the operator's environment and terminal, which `Child` does not pass on.
 enum ChildProcess {
-  /// Returns it with a socket that is its standard input and output.
+  /// Starts the program, and returns its PID and a socket connected to its standard input and output.
   static func start(_ command: [String]) throws(SystemError) -> (id: pid_t, descriptor: Int32) {
     var ends: [Int32] = [-1, -1]
     guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {

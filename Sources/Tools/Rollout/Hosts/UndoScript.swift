@@ -6,7 +6,7 @@ import FoundationEssentials
 
 enum UndoScript {
   /// Seconds in which an interrupted run can be repeated before its step is undone.
-  private static let grace: Int = 10
+  private static let grace = 10
 
   /// Stores the script `$1`, and starts one unit for each connection. A unit runs only its own connection's script,
   /// because the script of a later run must get its full grace time.

@@ -1,4 +1,4 @@
-// What matters to a rollout of all that a daemon reports. A daemon of 0.1.0 reports all that is not optional here.
+// The part of a daemon's status that a rollout needs. Even 0.1.0 reports all fields that are not optional.
 
 import Base
 import Control
@@ -8,11 +8,11 @@ import Settings
 package struct DaemonState: Hashable, Sendable {
   /// Another node, as this one sees it.
   struct Peer: Hashable, Sendable {
-    /// That of its first path.
+    /// The address of the peer's first path.
     var address: String
     var isAlive: Bool
     var hasSameConfiguration: Bool
-    /// Nil where they are not known.
+    /// The peer's key IDs; nil if they are unknown.
     var keyIDs: [Int]?
     var isInMaintenance = false
   }
@@ -38,7 +38,7 @@ package struct DaemonState: Hashable, Sendable {
     /// Whether the master carries a manual handover.
     var hasManualHandover = false
     var preempts = true
-    /// The configured ones, by node.
+    /// The configured priorities, by node.
     var priorities: [String: Int] = [:]
     /// Rises by one with every change of master.
     var term: UInt64 = 0
@@ -55,7 +55,7 @@ package struct DaemonState: Hashable, Sendable {
   var loaded: Timestamp
   var peers: [String: Peer]
   var groups: [String: Group]
-  /// Whether it says that the file on disk takes a restart.
+  /// Whether the daemon reports that the file on disk needs a restart.
   var needsRestart = false
   /// The path of its configuration; nil from 0.1.0, which cannot compare its files either.
   var configurationFile: String?
@@ -84,7 +84,7 @@ extension DaemonState {
     node = report.node
     fingerprint = report.configuration
     let started: Timestamp = report.time + .milliseconds(-min(max(report.uptimeMilliseconds, 0), 1 << 42))
-    // The others are warnings.
+    // Events of other levels are warnings, and do not mark a load.
     loaded = events.filter { $0.level == .info }.map(\.time).reduce(started, max)
     peers = [:]
     groups = [:]
@@ -98,7 +98,7 @@ extension DaemonState {
         address: other.paths.first?.remote ?? other.name,
         isAlive: other.state == .alive || other.state == .suspect,
         hasSameConfiguration: other.configurationMatches == true,
-        // A heartbeat names only the first ones.
+        // A heartbeat carries only the first key IDs, so a full list may be incomplete.
         keyIDs: other.keyIDs.flatMap { $0.count < NodeReport.mostKeys ? $0 : nil },
         isInMaintenance: other.maintenance
       )

@@ -5,7 +5,7 @@ import Control
 
 /// Draws a node.
 struct HostCard {
-  /// A class of the style sheet.
+  /// A CSS class.
   private enum Tone: String { case good, warning, bad, stale }
 
   /// The most groups, probes and notes that are named one by one.
@@ -14,7 +14,7 @@ struct HostCard {
   private let node: NodeReport
   private let status: StatusReport
   private let findings: [Finding]
-  /// The groups in which it takes part, each with what it says of itself there.
+  /// The node's groups, each with the node's own report for it.
   private let parts: [(group: GroupReport, member: GroupNodeReport)]
 
   init(_ node: NodeReport, in status: StatusReport, findings: [Finding]) {
@@ -37,7 +37,7 @@ struct HostCard {
     let next: [String] = status.groups.filter { $0.standbys.contains { $0.node == node.name } }.map(\.name)
     let items: [HTML] = Self.shortened(notes).map { "<li>\($0)</li>" }
     let keys: String = (node.keyIDs ?? []).map { "\($0)" }.joined(separator: ", ")
-    // One key on each node is the rule, and says nothing.
+    // Keys are hidden in the usual case, where all nodes have the same single key.
     let showsKeys: Bool = !keys.isEmpty && status.nodes.contains { $0.keyIDs ?? node.keyIDs != node.keyIDs?.suffix(1) }
     return """
       <div id="host-\(node.name)" class="host \(tone.rawValue)\(node.role == .witness ? " witness" : "")">\
@@ -94,7 +94,7 @@ struct HostCard {
       if passing > 0 { shown.append((counted(passing, "probe"), .good)) }
     }
     guard !shown.isEmpty else { return "" }
-    // The mark says what the colour says.
+    // The mark conveys the state without relying on colour.
     let items: [HTML] = shown.map { text, tone in
       "<li class=\"\(tone.rawValue)\">\(tone == .good ? "✓" : tone == .bad ? "✗" : "?") \(text)</li>"
     }

@@ -15,7 +15,7 @@ struct ListenerCheck {
   }
 
   /// A service that is bound to an absent VIP does not start without the sysctl.
-  static let remedy: String = "bind it to the wildcard address, or to the VIP with the sysctl `ip_nonlocal_bind`"
+  static let remedy = "bind it to the wildcard address, or to the VIP with the sysctl `ip_nonlocal_bind`"
 
   private let groups: [GroupSettings]
   private let all: [Socket] = ListenerCheck.list(.tcp) + ListenerCheck.list(.udp)
@@ -113,7 +113,7 @@ struct ListenerCheck {
 }
 
 extension ProbeSpecification.Kind {
-  /// The port that it asks or watches, on whichever host.
+  /// The port that the probe connects to or watches, on any host.
   var clientPort: ClientPort? {
     switch self {
     case .watch(.listener(let watch)): ClientPort(number: watch.port, transport: watch.transport == .tcp ? .tcp : .udp)

@@ -17,7 +17,7 @@ struct ServiceTrial {
     /// Why there is no answer; nil when there is one.
     var failure: String?
     /// Whether the host opened another connection or read another datagram meanwhile.
-    var mayBeRelayed: Bool = false
+    var mayBeRelayed = false
 
     var text: String { String(decoding: bytes, as: UTF8.self) }
 
@@ -85,7 +85,7 @@ struct ServiceTrial {
     let socket = try OwnedDescriptor.socket(family: family, type: Int32((isUDP ? SOCK_DGRAM : SOCK_STREAM).rawValue))
     guard name.with({ connect(socket.number, $0, $1) }) == 0 || errno == EINPROGRESS else { throw .current }
     try wait(on: socket.number, for: POLLOUT)
-    // A connection that has failed shows it when it is written to, even with no bytes.
+    // A write reveals a failed connection, even if it has no bytes.
     guard send(socket.number, request, request.count, Int32(MSG_NOSIGNAL)) >= 0 else { throw .current }
     guard !request.isEmpty else { return [] }
     try wait(on: socket.number, for: POLLIN)

@@ -1,5 +1,4 @@
-// `baton check`: what a daemon would say to a file, before any daemon sees it, and what follows from the file if it is
-// right.
+// `baton check`: validates a file as the daemon would, and describes the behaviour that a valid file configures.
 
 import ConfigText
 import ArgumentParser
@@ -39,7 +38,7 @@ struct Check: ParsableCommand {
       let configuration = try Self.examine(file, node: node, withoutKey: withoutKey)
       let report = ConfigurationReport(configuration, tick: NodeConfiguration.kernelTick)
       let count: Int = configuration.warnings.count
-      let verdict: String = "\(file) is valid\(count == 0 ? "" : ", with " + counted(count, "warning"))."
+      let verdict = "\(file) is valid\(count == 0 ? "" : ", with " + counted(count, "warning"))."
       Terminal.write(([verdict] + FailoverSummary(report).lines).joined(separator: "\n") + "\n\n")
       Terminal.complain(configuration.warnings.map(\.description))
       Terminal.write(report.lines.joined(separator: "\n") + "\n")
@@ -51,7 +50,7 @@ struct Check: ParsableCommand {
     throw Exit.invalidConfiguration
   }
 
-  /// Reads a file as `batond` would, and compares it with this host where it is for it.
+  /// Reads a file as `batond` would. A file meant for this host is also checked against the host.
   ///
   /// - Parameter node: Whose file it is; nil for this host's.
   /// - Returns: The configuration with all warnings.

@@ -1,4 +1,4 @@
-// `baton events`: the journal, past and to come.
+// `baton events`: prints the journal, and optionally follows it.
 
 import ArgumentParser
 import Control

@@ -41,7 +41,7 @@ struct Report: ParsableCommand {
     let reports = try daemon.ask { (client) throws(ControlError) in
       let status = try client.status(group: group)
       let from: Timestamp = since?.time ?? status.time + .seconds(-30 * 86_400)
-      // After a start the journal tells anew how each group stands.
+      // Older pages are not needed, since the journal records each group's state again after a start.
       let own: [EventRecord] = try client.journal(matching: .ofService) { page in
         page.contains { $0.kind == .start && $0.time < from }
       }
@@ -54,7 +54,7 @@ struct Report: ParsableCommand {
     }
   }
 
-  /// Reads what another node has noted.
+  /// Reads another node's journal.
   private static func read(_ path: String) throws -> [EventRecord] {
     let content: FileContent
     do throws(FileError) {

@@ -5,14 +5,14 @@ import Control
 import Glibc
 import System
 
-/// Reloads a daemon that does not take the request.
+/// Reloads a daemon that does not support the reload request.
 struct SignalledReload {
   let client: ControlClient
 
-  /// Such a daemon does not answer, so a refusal is known only by this time passing. Success takes milliseconds.
+  /// Such a daemon does not answer, so this timeout is the only sign of a refusal. Success takes milliseconds.
   private static let timeout: Duration = .seconds(5)
 
-  /// The verdict of a daemon of 0.1.0, as far as it shows. It is taken to have the usual file.
+  /// Infers whether a 0.1.0 daemon accepted the reload. It is assumed to use the default file.
   func ofFormerRelease(check: Bool) throws(ControlError) -> ReloadReport {
     let status: StatusReport = try client.status()
     let path: String = LocalConfiguration.path(of: status)
@@ -63,7 +63,7 @@ struct SignalledReload {
     }
   }
 
-  /// The number may be stale, or from another PID namespace.
+  /// The PID may be stale, or from another PID namespace.
   private func hangUp(_ process: pid_t, named name: String) -> Bool {
     process > 0 && RunningProcess.with(id: process)?.name == name && kill(process, SIGHUP) == 0
   }

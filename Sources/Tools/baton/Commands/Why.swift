@@ -1,4 +1,4 @@
-// `baton why`: the question of every post-mortem.
+// `baton why`: explains a group's state, now or at an earlier time.
 
 import ArgumentParser
 import Control

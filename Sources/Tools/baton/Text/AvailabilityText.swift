@@ -1,4 +1,4 @@
-// How availability reads: one number first, then what is left of the budget, then every outage.
+// Formats availability: the overall figure, the remaining budget, and then every outage.
 
 import Base
 import Control
@@ -40,7 +40,7 @@ private func uncertainLines(_ periods: [UncertainPeriod], on canvas: Canvas) -> 
       Cell(period.cause)
     )
   }
-  let heading: String = "  \(counted(periods.count, "uncertain period")), in which clients may not have been served"
+  let heading = "  \(counted(periods.count, "uncertain period")), in which clients may not have been served"
   return ["", heading, ""] + table.lines(on: canvas).map { "  \($0)" }
 }
 

@@ -19,7 +19,7 @@ struct Diagnosis {
   /// What would happen to each group.
   private(set) var forecasts: [String] = []
 
-  private static let fixedTimeout: String = "an explicit timeout no longer adapts to stalls"
+  private static let fixedTimeout = "an explicit timeout no longer adapts to stalls"
 
   var isBad: Bool { items.contains { $0.grade == .bad } }
 
@@ -29,11 +29,11 @@ struct Diagnosis {
 
   // MARK: This host
 
-  /// Takes the agent's answer.
+  /// Adds the findings from the agent's status.
   mutating func take(_ status: StatusReport, outage: OutageHeadline? = nil) {
     let down: Set<String> = outage?.groups ?? []
     if let outage {
-      // A suspicion fails the diagnosis only by the findings that the headline replaces.
+      // An uncertain outage fails the diagnosis only if a finding that its headline replaces would.
       let isBad: Bool =
         !outage.isUncertain || status.findings.contains { $0.severity >= .exposed && !down.isDisjoint(with: $0.groups) }
       add(isBad ? .bad : .warning, outage.lines.joined(separator: "\n"))
@@ -65,7 +65,7 @@ struct Diagnosis {
     }
   }
 
-  /// The file, and what the host says of it.
+  /// Adds the findings from checking the file against this host.
   ///
   /// - Parameter running: The fingerprint of what is in force; nil when no agent answers.
   mutating func take(_ configuration: NodeConfiguration, at path: String, running: String?) {
@@ -73,7 +73,7 @@ struct Diagnosis {
     case configuration.fingerprint?: add(.good, "\(path) is valid and loaded")
     case nil: add(.good, "\(path) is valid")
     case _?:
-      let remedy: String = "run `baton reload` on each node, or `baton apply`"
+      let remedy = "run `baton reload` on each node, or `baton apply`"
       add(.warning, "\(path) is valid, but differs from the running configuration", remedy)
     }
     // The daemon reports some of them too.
@@ -104,7 +104,7 @@ struct Diagnosis {
       guard let lateness = node.lateness else { continue }
       let worst: Duration = .milliseconds(lateness.worstMilliseconds)
       let tolerated: Duration = .milliseconds(lateness.toleratedMilliseconds)
-      let text: String = "\(node.name)'s agent has been up to \(worst.readable) late"
+      let text = "\(node.name)'s agent has been up to \(worst.readable) late"
       // A fixed timeout would cost the fast failover, and gains nothing within the range of the adaptive one.
       let isCovered: Bool = adapts && worst < usual
       guard lateness.isClose, !isCovered, node.role != .witness else {
@@ -145,7 +145,7 @@ struct Diagnosis {
     }
   }
 
-  /// Compares what follows from this host's file with what follows from another's.
+  /// Compares the behaviour that this host's file configures with that of another host's file.
   mutating func compare(
     _ own: NodeConfiguration,
     with other: NodeConfiguration,
@@ -158,7 +158,8 @@ struct Diagnosis {
       let lines: [String] = ConfigurationReport(configuration).lines
       return showsArguments ? lines : ProgramArguments.hidden(in: lines, of: configuration)
     }
-    let (here, there) = (lines(own), lines(other))
+    let here = lines(own)
+    let there = lines(other)
     let changes = there.difference(from: here).map { change in
       switch change {
       case .remove(_, let line, _): "local  \(line)"

@@ -1,4 +1,4 @@
-// How one group reads in full, how its history reads, and how events and results read.
+// Formats a group's details and history, events, and the results of commands.
 
 import Base
 import Control
@@ -230,7 +230,7 @@ func maintenanceText(_ outcome: MaintenanceOutcome, at now: Timestamp) -> String
 }
 
 extension EventRecord.Level {
-  /// How a message of this level is painted.
+  /// The style for a message of this level.
   fileprivate var style: Style {
     switch self {
     case .debug: .faint

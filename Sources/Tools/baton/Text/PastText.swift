@@ -1,15 +1,15 @@
-// How a group stood in the past, as its journal tells it.
+// Reconstructs a group's past state from the journal.
 
 import Base
 import Control
 
-/// What is known of a group at a moment that is over.
+/// What is known of a group at a past moment.
 struct PastStanding: Equatable {
   let group: String
   let time: Timestamp
   /// What happened to the group up to then, oldest first.
   let events: [EventRecord]
-  /// Until when the agent is known to have been alive, if it was not at that moment.
+  /// When the agent was last known to be alive, if it was not running at that moment.
   let aliveUntil: Timestamp?
 
   /// - Parameter next: The first start of an agent after that moment; nil when there was none.

@@ -9,7 +9,7 @@ func peerTable(_ report: StatusReport, verbose: Bool) -> Table {
   var hasProbes = false
   for peer in report.nodes where !peer.isHere {
     for group in report.groups {
-      // That a peer is not heard has been said once, for all groups.
+      // A silent peer is already reported once for all groups.
       guard let part = group.member(peer.name),
         part.state != nil || peer.state == .alive,
         verbose || part.noStandbyReason != nil || !part.probes.isEmpty

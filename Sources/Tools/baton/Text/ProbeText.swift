@@ -1,4 +1,4 @@
-// How probes read: a line for each with its last attempts as a sparkline, and one attempt step by step.
+// Formats probes: a line for each with a sparkline of its recent attempts, and one attempt step by step.
 
 import Base
 import Control

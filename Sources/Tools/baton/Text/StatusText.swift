@@ -1,5 +1,5 @@
-// How a status reads: the cluster at a glance, its nodes and the paths to them, its groups and who holds and who could
-// take them, and the probes of the service here. A pure function of the report, so that its looks can be tested.
+// Formats a status: the cluster's summary, its nodes and paths, its groups with their masters and standbys, and the
+// local probes. It is a pure function of the report, so that the layout can be tested.
 
 import Base
 import Control
@@ -173,7 +173,7 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       safety
     )
     for address in addresses.dropFirst() { table.add(.empty, .empty, .empty, Cell(address)) }
-    // To serve an anycast group needs no reason.
+    // No reason is shown for serving an anycast group, since that is the normal state.
     if !group.reason.isEmpty, !group.isOnlyVotedFor, group.otherRole(of: report.node) == nil,
       !(group.isAnycast && group.state == .master)
     {

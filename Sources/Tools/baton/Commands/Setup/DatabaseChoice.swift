@@ -23,7 +23,7 @@ struct DatabaseChoice {
     return ports.first { $0.port == 8008 } ?? ports.first
   }
 
-  /// The programs that are only a part of a database's cluster, and so no service to choose.
+  /// Programs that only support a database cluster, and so are not offered as services.
   var parts: Set<String> {
     var parts: Set<String> = patroni == nil ? [] : Self.postgres.union(["etcd"])
     if host.services.contains(where: { Self.redis.contains($0.name) }) {
@@ -79,7 +79,7 @@ struct DatabaseChoice {
   }
 
   private func mysqlProbe(_ service: LocalService) -> FirstConfiguration.Probe {
-    // Debian's, Red Hat's and SUSE's.
+    // These are the default paths on Debian, Red Hat and SUSE.
     let sockets: [String] = ["/run/mysqld/mysqld.sock", "/var/lib/mysql/mysql.sock", "/run/mysql/mysql.sock"]
     let isMariaDB: Bool = service.name == "mariadbd"
     let login: [String] =
@@ -130,7 +130,7 @@ struct DatabaseChoice {
         after: steps
       )
     }
-    // Such as -LOADING, which passes.
+    // Other errors, such as -LOADING, are temporary.
     guard answer?.hasPrefix("-NOAUTH") == true else { return roleProbe(name: "redis", kind: "redis", target: target) }
     return roleProbe(
       name: "redis",

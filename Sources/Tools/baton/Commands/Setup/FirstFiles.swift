@@ -1,4 +1,4 @@
-// The two files that a cluster begins with. Either both are there in the end, or nothing is that was not there before.
+// Writes a new cluster's configuration and key. If either fails, no new file is left behind.
 
 import ConfigText
 import ArgumentParser
@@ -13,7 +13,9 @@ struct FirstFilesError: Error {
   let exit: ExitCode
 
   init(message: String, hint: String?, exit: ExitCode) {
-    (self.message, self.hint, self.exit) = (message, hint, exit)
+    self.message = message
+    self.hint = hint
+    self.exit = exit
   }
 
   fileprivate init(_ operation: String, code: Int32) {
@@ -34,7 +36,7 @@ struct FirstFiles {
   let configuration: String
   let key: String
 
-  /// Where `batond` looks for it as a service.
+  /// The path from which the `batond` service reads its configuration.
   static let usualPath: String = UsualPaths.configuration
 
   init(_ configuration: String) {
@@ -43,7 +45,7 @@ struct FirstFiles {
     key = directory + "key"
   }
 
-  /// Throws what speaks against writing, as far as that can be seen beforehand.
+  /// Throws if writing can be seen in advance to fail.
   func check() throws(FirstFilesError) {
     var status = stat()
     if lstat(configuration, &status) == 0 { throw FirstFilesError("create \(configuration)", code: EEXIST) }
@@ -93,7 +95,7 @@ struct FirstFiles {
     }
   }
 
-  /// What `batond` would refuse in a configuration. Answers may be right one by one and not go together.
+  /// The errors that `batond` would report. Answers that are each valid may still conflict.
   static func mistakes(in text: String, as name: String, node: String?) -> [Diagnostic] {
     do throws(ConfigurationErrors) {
       _ = try NodeConfiguration.parse(text: text, fileName: name, hostName: "", node: node)

@@ -12,7 +12,7 @@ import Settings
 struct FirstProbeTrial {
   enum Verdict: Equatable, CustomStringConvertible {
     case passes
-    /// The service is reachable, and the named rest was not tried.
+    /// The service is reachable. The value names the steps that were not tried.
     case reaches(untried: String)
     /// The probe passes, although this program serves nobody.
     case overlooksStop(of: String)
@@ -85,7 +85,7 @@ struct FirstProbeTrial {
   }
 
   private func ask(_ probe: HTTPProbe) -> Verdict {
-    let request: String = "\(probe.method) \(probe.path) HTTP/1.1\r\nHost: \(probe.host)\r\nUser-Agent: baton\r\n\r\n"
+    let request = "\(probe.method) \(probe.path) HTTP/1.1\r\nHost: \(probe.host)\r\nUser-Agent: baton\r\n\r\n"
     return judge(ServiceTrial(probe.listener, sending: Array(request.utf8))) { reply in
       guard let status: Int = reply.status else { return "the answer is not HTTP" }
       return probe.expectedStatus.contains { $0.contains(status) } ? nil : "\(ProbeOutcome.wrongStatus(status))"
@@ -130,7 +130,7 @@ struct FirstProbeTrial {
     return [0x16, 3, 1] + vector(message)
   }
 
-  /// The bytes, after their length in two bytes.
+  /// Prefixes the bytes with their two-byte length.
   private static func vector(_ bytes: [UInt8]) -> [UInt8] {
     [UInt8(truncatingIfNeeded: bytes.count >> 8), UInt8(truncatingIfNeeded: bytes.count)] + bytes
   }

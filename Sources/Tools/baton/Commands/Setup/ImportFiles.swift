@@ -24,7 +24,7 @@ struct ImportFiles: ParsableCommand {
       """
   )
 
-  /// Whose files can be read.
+  /// The programs whose configuration can be imported.
   enum Origin: String, CaseIterable, ExpressibleByArgument {
     case keepalived
   }

@@ -62,7 +62,7 @@ struct Init: ParsableCommand {
 
   func run() throws {
     do throws(FirstFilesError) {
-      // Before anybody is asked anything.
+      // This is checked before the user is asked any questions.
       try FirstFiles(output).check()
       let host = HostView(
         name: HostName.current,
@@ -116,7 +116,7 @@ struct Init: ParsableCommand {
 }
 
 extension Terminal {
-  /// Asks a person; an empty answer takes the proposal.
+  /// Prompts the user. An empty answer accepts the default.
   static func ask(_ question: String, _ proposal: String?) -> String? {
     write("\(question)\(proposal.map { " [\($0)]" } ?? ""): ")
     let answer = readLine()?.split(separator: " ").joined(separator: " ") ?? ""

@@ -31,7 +31,7 @@ struct Interview {
     return first
   }
 
-  /// Reads an answer; says which one it was when it cannot be read.
+  /// Parses an answer, and names it in the error if it is invalid.
   private func read<Value>(
     _ option: String,
     _ text: String,
@@ -44,7 +44,7 @@ struct Interview {
     }
   }
 
-  /// Asks until the answer can be read, a few times at most. Nil when there is none.
+  /// Prompts a few times at most, until the answer is valid. Returns nil if there is no answer.
   private func answer<Value>(
     _ question: String,
     _ proposal: String? = nil,
@@ -78,7 +78,7 @@ struct Interview {
   private func askForNodes() -> [FirstConfiguration.Node] {
     var nodes: [FirstConfiguration.Node] = []
     var name: String? = host.nodeName
-    // As many as a cluster may have.
+    // A cluster has at most 16 nodes.
     while nodes.count < 16, let next = name {
       let isOwn = nodes.isEmpty
       let proposal = isOwn ? host.addresses.first.map { "\($0)" } : nil

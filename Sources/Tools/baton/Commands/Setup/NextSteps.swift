@@ -1,4 +1,4 @@
-// What `baton init` says in the end: what it has written, and the command that follows, to be copied as it is.
+// The closing text of `baton init`: the files written, and the next command, ready to copy.
 
 import ConfigText
 import Base
@@ -12,7 +12,9 @@ struct NextSteps {
   private let trial: FirstProbeTrial.Verdict?
 
   init(_ first: FirstConfiguration, _ files: FirstFiles, trial: FirstProbeTrial.Verdict? = nil) {
-    (self.first, self.files, self.trial) = (first, files, trial)
+    self.first = first
+    self.files = files
+    self.trial = trial
   }
 
   var text: String {
@@ -34,7 +36,7 @@ struct NextSteps {
       """
   }
 
-  /// The file as a word of the shell, unless it is the default.
+  /// The file's path quoted for the shell, unless it is the default.
   private var argument: String {
     files.configuration == FirstFiles.usualPath ? "" : " " + shellWord(files.configuration)
   }

@@ -39,22 +39,22 @@ struct ProbeChoice {
     return probe
   }
 
-  /// Asks for the first page; nil unless a web server has it itself, and answers as a healthy one would.
+  /// Requests the home page. Returns nil unless the web server itself serves it with a healthy status.
   private func page() -> FirstConfiguration.Probe? {
     guard Self.webServers.contains(service.name), !service.hasBackends, !service.isUDP, let address = service.loopback
     else { return nil }
     let endpoint = Endpoint(address: address, port: service.port)
-    // HEAD, since the page may be large. The query is in no cache that could hide a backend.
-    let request: String = "HEAD /?baton=\(UInt32.random(in: 0 ... .max)) HTTP/1.1\r\nHost: \(endpoint)\r\n"
+    // HEAD is used since the page may be large. The random query bypasses caches that could hide a backend.
+    let request = "HEAD /?baton=\(UInt32.random(in: 0 ... .max)) HTTP/1.1\r\nHost: \(endpoint)\r\n"
     let reply = host.trial(
       ServiceTrial(.endpoint(endpoint), sending: Array((request + "User-Agent: baton\r\n\r\n").utf8))
     )
-    // A port for TLS says 400.
+    // A TLS port answers plain HTTP with status 400.
     guard !reply.mayBeRelayed, let status = reply.status, (200...499).contains(status), status != 400 else {
       return nil
     }
     let options: [String] = ["method: HEAD"] + (status < 400 ? [] : ["expect-status: 200-499"])
-    let target: String = "http://\(endpoint)/"
+    let target = "http://\(endpoint)/"
     guard reply.text.hasPrefix("HTTP/1.1"), !reply.text.lowercased().contains("connection: close") else {
       return polled("http", target, options)
     }
@@ -89,7 +89,7 @@ struct ProbeChoice {
     return nil
   }
 
-  /// Other traffic of the host looks like relaying, so one answer without any suffices.
+  /// Unrelated traffic looks like relaying, so one answer without such traffic is enough.
   private func isAnsweredItself(_ question: ServiceQuestion, at endpoint: Endpoint, overUDP isUDP: Bool) -> Bool {
     for _ in 0..<8 {
       let reply = host.trial(ServiceTrial(.endpoint(endpoint), sending: question.request, overUDP: isUDP))
