@@ -1,6 +1,5 @@
-// What happened on this host around the node, which the state machine knows nothing of: deaths of the agent and of its
-// guardian, and what was done about them. In the journal it stands beside the node's own events, so that `why` shows
-// all that led somewhere.
+// Events on this host that the state machine does not see, such as the death of the agent or its guardian. They share
+// the journal with the node's events, so that `why` shows every cause.
 
 import Base
 import Cloud
@@ -17,11 +16,11 @@ package enum HostEvent: Sendable {
   /// The agent before this one died, and its guardian released what it held.
   case agentDied(CrashReport)
   case guardian(GuardianNews)
-  /// A hook has ended, or its time was up.
+  /// A hook has exited or timed out.
   case hookRan(group: String, hook: String, HookReport.Run)
-  /// A hook was left out because too many wait, or because it is no longer wanted.
+  /// A hook was skipped because the queue is full, or because it is obsolete.
   case hookSkipped(group: String, hook: String, term: UInt64, cause: String)
-  /// A program has failed the helper's test; nil when all of the group pass again.
+  /// A program has failed the helper's test; nil when all the group's programs pass again.
   case program(group: String, fault: String?)
   /// The lease gate had been removed or changed by another program and is back.
   case gateRestored
@@ -58,12 +57,12 @@ package enum HostEvent: Sendable {
   case groupRenamed(String, from: String)
   /// The wall clock was set.
   case clockSet(by: Duration)
-  /// The last minutes of the node were kept in a file.
+  /// The flight recording of the last minutes was saved to a file.
   case recorded(String, because: String)
   /// A drill begins or goes on; nil when it has ended.
   case drill(DrillMark?)
 
-  /// The events for the resets of some groups. More than eight share one.
+  /// Builds the events for connection resets. More than eight groups share one event.
   package static func reporting(_ resets: [String: ResetCount]) -> [HostEvent] {
     guard resets.count <= 8 else { return [.reset(group: nil, resets.values.reduce(ResetCount(), +))] }
     return resets.sorted { $0.key < $1.key }.map { .reset(group: $0.key, $0.value) }
@@ -121,7 +120,7 @@ package enum HostEvent: Sendable {
     }
   }
 
-  /// When it happened, if that was before it was heard of.
+  /// The time of the event, if it was reported later than it happened.
   private var time: Timestamp? {
     if case .agentDied(let report) = self { report.time } else { nil }
   }
