@@ -18,7 +18,7 @@ struct JournaldEntry {
     for (key, value) in fields { add(Self.name(of: key), value) }
   }
 
-  /// Whether journald took it. Blocks while journald is behind, as a write to standard error does.
+  /// Returns whether journald accepted the entry. Blocks while journald is behind, as a write to standard error does.
   func send(to path: String) -> Bool {
     guard let socket = try? OwnedDescriptor.socket(family: AF_UNIX, type: Int32(SOCK_DGRAM.rawValue), isBlocking: true)
     else { return false }
@@ -31,7 +31,7 @@ struct JournaldEntry {
     "BATON_" + key.map { $0.isUppercase ? "_\($0)" : $0.isLetter || $0.isNumber ? $0.uppercased() : "_" }.joined()
   }
 
-  /// In the form with a length, so that a line break in a value cannot begin another field.
+  /// Uses the length-prefixed form, so that a line break in a value cannot begin another field.
   private mutating func add(_ name: String, _ value: String) {
     bytes += "\(name)\n".utf8
     withUnsafeBytes(of: UInt64(value.utf8.count).littleEndian) { bytes += $0 }

@@ -241,7 +241,7 @@ package struct Request: Hashable, Sendable {
   }
 
   private static func checkMark(_ body: Body) throws(ProtocolError) -> DrillMark? {
-    let isOn: Bool = try require(body.on, "on")
+    let isOn = try require(body.on, "on")
     let seconds: Int? = try checkSeconds(body)
     let groups: [String] = body.groups ?? []
     guard groups.isEmpty != isOn else { throw .malformed("\"groups\" is needed with \"on\": true, and only then") }

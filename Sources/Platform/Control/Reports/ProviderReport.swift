@@ -41,7 +41,7 @@ package struct ProviderReport: Codable, Hashable, Sendable {
     }
   }
 
-  /// Without its arguments, which may hold secrets.
+  /// The program without its arguments, which may hold secrets.
   package var program: String
   /// The addresses that the provider moves.
   package var addresses: [String]

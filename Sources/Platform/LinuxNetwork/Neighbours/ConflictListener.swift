@@ -1,6 +1,6 @@
-// Hears when another host says that it has one of some addresses: by any ARP message that names the address as its sender (RFC
-// 5227, section 2.4), or by a neighbour advertisement. The kernel drops all else before it costs anything (classic BPF, the
-// kernel's Documentation/networking/filter.rst).
+// Detects another host's claim to a watched address: any ARP message with that address as its sender (RFC 5227, section
+// 2.4), or a neighbour advertisement. A classic BPF filter drops all other packets cheaply in the kernel
+// (Documentation/networking/filter.rst).
 
 import Base
 import CLinux
@@ -39,7 +39,7 @@ package struct ConflictListener: ~Copyable, Sendable {
     return socket
   }
 
-  /// Hears of these addresses from now on, and of no others.
+  /// Replaces the set of watched addresses.
   package func listen(for addresses: [IPAddress]) throws(SystemError) {
     ConflictFilter.arp(of: addresses).program.attach(to: arp.number)
     ConflictFilter.discovery(of: addresses).program.attach(to: discovery.number)
@@ -105,9 +105,9 @@ struct ConflictFilter {
   private static let isAtLeast = UInt16(BPF_JMP | BPF_JGE | BPF_K)
   private static let isMore = UInt16(BPF_JMP | BPF_JGT | BPF_K)
   private static let end = UInt16(BPF_RET | BPF_K)
-  /// What is loaded from here on is counted from the network header.
+  /// Offsets added to this base are relative to the network header.
   private static let networkHeader = UInt32(bitPattern: SKF_NET_OFF)
-  /// As many as a jump can pass over. More are told apart by the range that they are in, and by the reader.
+  /// The most addresses that a BPF jump can skip. With more, the filter tests their range and the reader does the rest.
   private static let most = 200
 
   /// ARP messages of these senders. Drops frames for other hosts, of which a promiscuous interface may see many.
@@ -120,8 +120,8 @@ struct ConflictFilter {
     return filter
   }
 
-  /// Neighbour advertisements for these targets, by the last four bytes. They come from the link: no router lets the hop limit
-  /// stay at 255.
+  /// Passes neighbour advertisements for these targets, compared by their last four bytes. A hop limit of 255 proves
+  /// that they come from the link, because a router would have lowered it.
   static func discovery(of addresses: [IPAddress]) -> ConflictFilter {
     var filter = ConflictFilter()
     filter.require(byteAt: 0, 136)

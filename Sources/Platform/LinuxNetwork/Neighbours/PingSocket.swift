@@ -26,7 +26,7 @@ package struct PingSocket: Sendable {
   /// The kernel takes some milliseconds for this.
   package func close() { Glibc.close(descriptor) }
 
-  /// What has arrived, each with the index of its interface; a bounded number at once.
+  /// Returns a bounded batch of replies, each with the index of its interface.
   package func read() -> [(reply: PingFrame.Reply, interface: Int32)] {
     var replies: [(reply: PingFrame.Reply, interface: Int32)] = []
     Self.receive(from: descriptor) { frame, interface in

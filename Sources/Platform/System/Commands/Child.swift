@@ -72,7 +72,7 @@ package struct Child: ~Copyable {
     }
   }
 
-  /// Starts it, unless a load of the configuration would refuse it.
+  /// Starts the program, unless loading the configuration would refuse it.
   ///
   /// - Parameters:
   ///   - variables: What its environment has besides the user's own, as `NAME=VALUE`.

@@ -1,5 +1,5 @@
-// One connection between the helper and a process that asks it: a request, an answer with descriptors, and, while a program runs,
-// its end in the one direction and signals for it in the other.
+// A connection between the helper and a client. It carries a request and an answer with descriptors. While a program
+// runs, it also carries signals to the program, and its wait status back.
 
 import CLinux
 import Glibc
@@ -9,7 +9,7 @@ package final class HelperConnection: Sendable {
   /// Readable when a message has come, or the other end is gone.
   package var number: Int32 { socket.number }
   private let socket: OwnedDescriptor
-  /// More than the kernel lets through at once by default.
+  /// This exceeds the kernel's default limit for one message.
   private static let largestMessage = 256 << 10
 
   package init(owning number: Int32) { socket = OwnedDescriptor(owning: number) }
@@ -34,7 +34,7 @@ package final class HelperConnection: Sendable {
   /// The process at the other end.
   package var peer: PeerCredentials? { PeerCredentials(of: number) }
 
-  /// Sends a message with descriptors, which stay open here. Whether anybody is there to read it.
+  /// Sends a message with descriptors, which stay open here. Returns whether the other end is still there.
   @discardableResult
   package func send(_ bytes: [UInt8], _ descriptors: [Int32] = []) -> Bool {
     send_with_descriptors(number, bytes, bytes.count, descriptors, descriptors.count) >= 0
@@ -45,7 +45,7 @@ package final class HelperConnection: Sendable {
   /// - Returns: Its bytes, and descriptors for the caller to close; no bytes when the other end is gone.
   package func receive() throws(Errno) -> (bytes: [UInt8], descriptors: [Int32]) {
     var descriptors = [Int32](repeating: -1, count: Int(MOST_DESCRIPTORS))
-    // Not filled, so that it takes no memory while hundreds of connections wait.
+    // The buffer is uninitialised, so that it takes no memory while hundreds of connections wait.
     let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.largestMessage, alignment: 8)
     defer { bytes.deallocate() }
     let count = receive_with_descriptors(number, bytes.baseAddress, bytes.count, &descriptors)
@@ -73,7 +73,7 @@ package final class HelperConnection: Sendable {
 
   // MARK: Answers
 
-  /// Answers a request: 0 or the error number, and what else there is to say about it.
+  /// Answers a request with 0, or with the error number and its detail.
   package func answer(_ failure: Errno? = nil, _ descriptors: [Int32] = []) {
     let code = withUnsafeBytes(of: failure?.code ?? 0) { Array($0) }
     send(code + Array((failure?.detail ?? "").utf8), descriptors)
