@@ -13,8 +13,8 @@ final class RunnerLink: Sendable {
   /// Why the runner does not take a program.
   struct Doubt {
     let cause: String
-    /// Whether the runner has missed one of its files.
-    var isMissing: Bool = false
+    /// Whether the runner could not find one of the program's files.
+    var isMissing = false
 
     /// Why the program is not tried in the sandbox either; nil if it is. The sandbox hides /root and /home, and a
     /// program that fails for that reason says nothing of a probed service.
@@ -28,7 +28,7 @@ final class RunnerLink: Sendable {
     func fault(_ inspection: ProgramInspection) -> ProgramFault {
       if let refusal: String = refusal(inspection) { return .cannotRun(refusal) }
       guard let obstacle: String = inspection.obstacle else {
-        let risk: String = ". It still runs as root, and the sandbox does not prevent misuse"
+        let risk = ". It still runs as root, and the sandbox does not prevent misuse"
         return .confined(cause + (inspection.hasOwnRights ? risk : ""))
       }
       return .cannotRun(obstacle == cause ? cause : "\(cause) (in the helper's sandbox: \(obstacle))")
@@ -40,7 +40,10 @@ final class RunnerLink: Sendable {
   /// Keeps the runner from ending when idle: systemd starts no service while the host shuts down.
   private let hold = Mutex<HelperConnection?>(nil)
 
-  init(socket path: String, _ allowlist: Allowlist) { (self.path, self.allowlist) = (path, allowlist) }
+  init(socket path: String, _ allowlist: Allowlist) {
+    self.path = path
+    self.allowlist = allowlist
+  }
 
   /// The runner's own check of a request.
   static func admit(_ request: HelperRequest) throws(Errno) {

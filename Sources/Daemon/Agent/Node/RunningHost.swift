@@ -28,7 +28,8 @@ struct RunningHost {
     isGated: Bool,
     _ services: Services
   ) {
-    (self.host, self.isGated) = (host, isGated)
+    self.host = host
+    self.isGated = isGated
     // The guardian gets its plan only once the node runs, so that it does not restart an agent that failed to start.
     host.guardian.setPlan(Self.plan(settings, host, isGated: isGated))
     host.news.start(services.journal) { events in node.execute { $0.networkChanged(events) } }

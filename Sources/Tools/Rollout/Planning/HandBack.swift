@@ -22,15 +22,16 @@ package struct HandBack: Hashable, Sendable {
     case ask(isLastAttempt: Bool)
   }
 
-  private static let maximumAttempts: Int = 5
+  private static let maximumAttempts = 5
 
   package let occasion: Occasion
   /// The node to which the drill has moved the group. After a fault, that is the first other master that is seen.
   package private(set) var holder: String?
-  package private(set) var attempts: Int = 0
+  package private(set) var attempts = 0
 
   package init(after occasion: Occasion, from holder: String? = nil) {
-    (self.occasion, self.holder) = (occasion, holder)
+    self.occasion = occasion
+    self.holder = holder
   }
 
   package func decision(for group: GroupReport, on node: String) -> Decision {

@@ -23,7 +23,7 @@ struct DrainWait {
   let group: String?
 
   private static let pollMicroseconds: UInt32 = 100_000
-  private static let mostNotes: Int = 8
+  private static let mostNotes = 8
   private static let longestUnserved: Duration = .seconds(5)
 
   func progress(in status: StatusReport) -> Progress {
@@ -31,7 +31,7 @@ struct DrainWait {
       return .stuck("\(node) is no longer in maintenance", hint: "run `baton maintenance on --wait` again")
     }
     var notes: [String] = []
-    var isDraining: Bool = false
+    var isDraining = false
     for report in status.groups where group == nil || report.name == group {
       guard let own = report.member(node) else { continue }
       if let drain = own.draining {
@@ -65,7 +65,7 @@ struct DrainWait {
     guard report.member(node)?.priority ?? 0 > 0 else { return nil }
     guard let name = report.master else { return "no node serves \(report.name)" }
     guard !report.isAnycast, let master = report.member(name) else { return nil }
-    let start: String = "\(name) is master of \(report.name), but"
+    let start = "\(name) is master of \(report.name), but"
     if master.providerFails == true { return "\(start) its provider fails" }
     if master.awaitsCloud == true { return "\(start) the cloud has not followed" }
     if master.lacksPrograms == true { return "\(start) cannot run a program that the takeover needs" }
@@ -77,7 +77,7 @@ struct DrainWait {
   /// release.
   private func obstacle(toLeaving report: GroupReport) -> Progress? {
     guard report.electedMaster == node else { return nil }
-    let hint: String = "a reboot now would interrupt its clients; see `baton why \(report.name)`"
+    let hint = "a reboot now would interrupt its clients; see `baton why \(report.name)`"
     if group != nil { return .stuck("\(node) is master of \(report.name) again", hint: hint) }
     guard report.successors.isEmpty else { return nil }
     let lacks: [String] = report.nodes.filter { $0.node != node }.compactMap(report.obstacle).map { "; " + $0 }
@@ -102,7 +102,7 @@ struct DrainWait {
       + "before a reboot, run `baton maintenance on --wait` there"
   }
 
-  /// Says once what remains. The move has succeeded, so a daemon that does not answer now is no failure.
+  /// Prints the drain once. The move has succeeded, so a daemon that does not answer now is no failure.
   func show(_ daemon: DaemonOptions) {
     guard let first = try? daemon.client.status(group: group) else { return }
     var status: StatusReport = first

@@ -56,7 +56,7 @@ struct Reload: ParsableCommand {
     let diagnostics: [String] = getenv("MAINPID") == nil ? report.diagnostics : []
     Terminal.complain(diagnostics)
     for file in report.refusals {
-      // Its errors stand above.
+      // The file's errors were printed above.
       let isSaid = file.cause == .invalid && diagnostics.contains { DiagnosticLine(decoding: $0).isError }
       let text: String = isSaid ? "\(file.path) is not in force, because it is invalid" : file.note
       Terminal.complain(check ? text : "reload refused: \(text)")
