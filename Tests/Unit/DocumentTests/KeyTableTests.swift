@@ -29,20 +29,29 @@ struct KeyTableTests {
     }
   }
 
-  @Test func `each new key of the manual has a release`() throws {
-    let released: [String] = try releases().flatMap { $0.keys }
-    let declared: [String] = KeyRelease.all.map { $0.path }.filter { !released.contains($0) }
+  @Test func `each key of the manual has its release, or inherits the right one`() throws {
+    let recorded = try releases()
+    let declared: [String] = KeyRelease.all.filter { $0.condition == nil }.map { $0.path }
+    let introduction: (String) -> Int = { path in recorded.firstIndex { $0.keys.contains(path) } ?? recorded.count }
+    var documented: [String] = []
     for table in DocumentTable.all where table.name.hasPrefix("configuration") {
       let words = Array(table.name.components(separatedBy: " ").dropFirst())
-      // The keys of a new probe kind, or within a new section, have its release.
-      let place = words.joined(separator: ".") + "."
-      if declared.contains(where: { place.hasPrefix("\($0).") }) { continue }
       let section: String = words.isEmpty ? "" : "\(words[0])."
+      // A nested key inherits from the innermost section or probe kind, whose release the test above checks.
+      let place: String = words.joined(separator: ".") + "."
+      let enclosing: [String] = declared.filter { place.hasPrefix("\($0).") }
+      let needsRow: Bool = ["", "nodes.NAME.", "groups.NAME."].contains(section)
+      let inherited: Int? = needsRow ? nil : enclosing.map(introduction).max()
       for row in try table.rows("Key") {
-        let path = section + plain(row[0])
-        if !released.contains(path) { #expect(declared.contains(path), "add a row for \(path) to its key table") }
+        let path: String = section + plain(row[0])
+        documented.append(path)
+        if declared.contains(path) { continue }
+        let isInherited: Bool = inherited.map { introduction(path) <= $0 } ?? false
+        #expect(isInherited, "add a row for \(path) to its key table")
       }
     }
+    let undocumented: [String] = declared.filter { !documented.contains($0) }
+    #expect(undocumented == [])
   }
 
   @Test func `each setting has a key`() {

@@ -20,6 +20,8 @@ import Testing
     ("groups: { web: { probes: { a: { http: x, when-full: fail } } } }", "0.4.0", "when-full"),
     ("groups: { web: { probes: { a: { http: x, when-full: keep } } } }", "0.5.0", nil),
     ("groups: { web: { probes: { a: { process: x, debounce: 1s } } } }", "0.3.0", nil),
+    ("bgp: { outbid: x }", "0.2.0", "bgp.outbid"),
+    ("bgp: { outbid: x }", "0.3.0", nil),
   ])
   func `a running daemon is judged by its version`(text: String, version: String, key: String?) throws {
     let time = Timestamp(milliseconds: 0)

@@ -37,7 +37,8 @@ struct DatabaseCheck {
       )
     }
     let ranking: [(key: String, position: SourcePosition?)] =
-      (group.preempt ? [("preempt", group.preemptPosition), ("preempt-delay", group.preemptDelay?.position)] : [])
+      (group.preempt
+        ? [(GroupKey.preempt, group.preemptPosition), (GroupKey.preemptDelay, group.preemptDelay?.position)] : [])
       + group.probes.map { ("weight", $0.weightPosition) }
     for case (let key, let position?) in ranking {
       let message = "`\(key)` has no effect: \(follows), so priorities never move it"

@@ -28,14 +28,14 @@ package struct ConfigurationChange {
     let old = running.settings
     let new = wanted.settings
     var causes: [RestartCause] = []
-    if old.cluster != new.cluster { causes.append(RestartCause(name: "cluster", cutsOffPeers: true)) }
-    if old.node.name != new.node.name { causes.append(RestartCause(name: "node", cutsOffPeers: true)) }
+    if old.cluster != new.cluster { causes.append(RestartCause(name: ClusterKey.cluster, cutsOffPeers: true)) }
+    if old.node.name != new.node.name { causes.append(RestartCause(name: ClusterKey.node, cutsOffPeers: true)) }
     if old.node.addresses != new.node.addresses || old.node.boundAddresses != new.node.boundAddresses {
       causes.append(RestartCause(name: "the addresses of \(old.node.name)"))
     }
     if old.port != new.port { causes.append(RestartCause(name: "heartbeat port", cutsOffPeers: true)) }
-    if running.realtime != wanted.realtime { causes.append(RestartCause(name: "realtime")) }
-    if old.isGated != new.isGated { causes.append(RestartCause(name: "gate")) }
+    if running.realtime != wanted.realtime { causes.append(RestartCause(name: ClusterKey.realtime)) }
+    if old.isGated != new.isGated { causes.append(RestartCause(name: ClusterKey.gate)) }
     if running.controlGroup != wanted.controlGroup { causes.append(RestartCause(name: "control group")) }
     return causes
   }

@@ -26,7 +26,7 @@ package enum ProgramArguments {
   ///
   /// - Returns: Nil when the file is invalid, so that a secret could stand anywhere.
   package static func hidden(inFile bytes: [UInt8], mark: String) -> String? {
-    guard let tree = ConfigurationTree(bytes: bytes), let node: String = tree["nodes"]?.entries.first?.key,
+    guard let tree = ConfigurationTree(bytes: bytes), let node: String = tree[ClusterKey.nodes]?.entries.first?.key,
       (try? NodeConfiguration.parse(bytes: bytes, fileName: "", hostName: "", node: node, tick: .milliseconds(1)))
         != nil
     else { return nil }
@@ -35,7 +35,7 @@ package enum ProgramArguments {
 
   private static func hidden(in tree: ConfigurationTree, key: String, mark: String) -> ConfigurationTree {
     switch tree {
-    case .list(let words) where ["exec", "command", "provider"].contains(key) || Hook(rawValue: key) != nil:
+    case .list(let words) where ["exec", "command", GroupKey.provider].contains(key) || Hook(rawValue: key) != nil:
       let program: ConfigurationTree = .scalar(String((words.first?.word ?? "").prefix { $0 != " " }))
       return words == [program] ? tree : .list([program, .scalar(mark)])
     case .scalar where key == "send": return .scalar(mark)

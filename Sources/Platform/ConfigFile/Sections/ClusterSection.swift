@@ -11,28 +11,28 @@ extension Reader where Value == Draft {
       example: "cluster: web"
     ) { map in
       var draft = Draft(
-        cluster: map.required("cluster", .name(of: "cluster"), example: "cluster: web"),
-        node: map.located("node", .name(of: "node")),
+        cluster: map.required(ClusterKey.cluster, .name(of: "cluster"), example: "cluster: web"),
+        node: map.located(ClusterKey.node, .name(of: "node")),
         keyFile: map.required(
-          "key-file",
+          ClusterKey.keyFile,
           .text("the path of the key file", example: "/etc/baton/key"),
           example: "key-file: /etc/baton/key"
         ),
-        heartbeat: map.optional("heartbeat", .heartbeat) ?? DraftHeartbeat(),
-        startupDelay: map.optional("startup-delay", .duration(in: .zero ... .seconds(3600))) ?? .zero,
-        carrierDelay: map.optional("carrier-delay", .duration(in: .zero ... .seconds(60))) ?? .zero,
-        safety: map.located("safety", .safety),
-        arbiter: map.optional("arbiter", .arbiter),
-        arbiterLoss: map.located("on-arbiter-loss", .arbiterLoss),
-        realtime: map.optional("realtime", .bool) ?? false,
-        gate: map.optional("gate", .bool) ?? true,
-        control: map.optional("control", .control) ?? DraftControl(),
-        probesAtOnce: map.optional("probes", .probesAtOnce) ?? ProbeLoad.defaultAtOnce,
-        connectionSync: map.optional("connection-sync", .interface),
-        bgp: map.optional("bgp", .bgp(isShared: true)),
-        nodesPosition: map.keyPosition("nodes") ?? map.position,
-        nodes: map.required("nodes", .nodes, example: "nodes: { alpha: { address: 192.0.2.11 }, … }") ?? [],
-        groups: map.required("groups", .groups, example: "groups: { web: { … } }") ?? []
+        heartbeat: map.optional(ClusterKey.heartbeat, .heartbeat) ?? DraftHeartbeat(),
+        startupDelay: map.optional(ClusterKey.startupDelay, .duration(in: .zero ... .seconds(3600))) ?? .zero,
+        carrierDelay: map.optional(ClusterKey.carrierDelay, .duration(in: .zero ... .seconds(60))) ?? .zero,
+        safety: map.located(ClusterKey.safety, .safety),
+        arbiter: map.optional(ClusterKey.arbiter, .arbiter),
+        arbiterLoss: map.located(ClusterKey.onArbiterLoss, .arbiterLoss),
+        realtime: map.optional(ClusterKey.realtime, .bool) ?? false,
+        gate: map.optional(ClusterKey.gate, .bool) ?? true,
+        control: map.optional(ClusterKey.control, .control) ?? DraftControl(),
+        probesAtOnce: map.optional(ClusterKey.probes, .probesAtOnce) ?? ProbeLoad.defaultAtOnce,
+        connectionSync: map.optional(ClusterKey.connectionSync, .interface),
+        bgp: map.optional(ClusterKey.bgp, .bgp(isShared: true)),
+        nodesPosition: map.keyPosition(ClusterKey.nodes) ?? map.position,
+        nodes: map.required(ClusterKey.nodes, .nodes, example: "nodes: { alpha: { address: 192.0.2.11 }, … }") ?? [],
+        groups: map.required(ClusterKey.groups, .groups, example: "groups: { web: { … } }") ?? []
       )
       draft.enlistAnycastNodes()
       return draft
@@ -74,10 +74,10 @@ extension Reader where Value == DraftHeartbeat {
   fileprivate static var heartbeat: Reader {
     section("the heartbeat's settings", example: "{ interval: 100ms }") { map in
       DraftHeartbeat(
-        interval: map.located("interval", .duration(in: ClusterSettings.intervalRange)),
-        timeout: map.located("timeout", .duration(in: .milliseconds(10) ... .seconds(100))),
-        port: map.optional("port", .port),
-        pingsVIP: map.located("ping-vip", .bool)
+        interval: map.located(ClusterKey.interval, .duration(in: ClusterSettings.intervalRange)),
+        timeout: map.located(ClusterKey.timeout, .duration(in: .milliseconds(10) ... .seconds(100))),
+        port: map.optional(ClusterKey.port, .port),
+        pingsVIP: map.located(ClusterKey.pingVIP, .bool)
       )
     }
   }
@@ -87,8 +87,8 @@ extension Reader where Value == Int {
   /// `probes: { concurrency: 64 }`: what holds for all probes of the host together.
   fileprivate static var probesAtOnce: Reader {
     section("the settings for all probes", example: "{ concurrency: 64 }") { map in
-      map.accept("at-once", for: "concurrency")
-      return map.optional("concurrency", .integer(in: 1...4096))
+      map.accept("at-once", for: ClusterKey.concurrency)
+      return map.optional(ClusterKey.concurrency, .integer(in: 1...4096))
     }
   }
 }
@@ -102,9 +102,9 @@ extension Reader where Value == DraftControl {
   fileprivate static var control: Reader {
     section("the control socket's settings", example: "{ group: adm }") { map in
       DraftControl(
-        group: map.optional("group", .text("the name of a Unix group", example: "adm")),
+        group: map.optional(ClusterKey.group, .text("the name of a Unix group", example: "adm")),
         actionTokenFile: map.optional(
-          "action-token-file",
+          ClusterKey.actionTokenFile,
           .text("the path of the action token's file", example: DraftControl.usualTokenFile)
         )
       )
@@ -138,10 +138,10 @@ extension Reader where Value == DraftNode {
       return DraftNode(
         name: name,
         addresses: addresses(map, address),
-        bind: map.optional("bind", .oneOrMore(of: address, "address", plural: "addresses", count: 1...16)) ?? [],
-        interfaces: map.optional("interfaces", .interfaces) ?? [],
-        role: map.located("role", .role),
-        bgp: map.optional("bgp", .bgp(isShared: false))
+        bind: map.optional(NodeKey.bind, .oneOrMore(of: address, "address", plural: "addresses", count: 1...16)) ?? [],
+        interfaces: map.optional(NodeKey.interfaces, .interfaces) ?? [],
+        role: map.located(NodeKey.role, .role),
+        bgp: map.optional(NodeKey.bgp, .bgp(isShared: false))
       )
     }
     return Reader { node, subject in settings.read(node, subject) ?? DraftNode(name: name) }
@@ -152,10 +152,10 @@ extension Reader where Value == DraftNode {
     _ map: MappingReader,
     _ address: Reader<Located<IPAddress>>
   ) -> [Located<IPAddress>]? {
-    if map.has("address") {
-      map.reject(["addresses"], because: "`address` is there already", "put all of them into `addresses: […]`")
-      let single = map.optional("address", address).map { [$0] }
-      return map.has("addresses") ? nil : single
+    if map.has(NodeKey.address) {
+      map.reject([NodeKey.addresses], because: "`address` is there already", "put all of them into `addresses: […]`")
+      let single = map.optional(NodeKey.address, address).map { [$0] }
+      return map.has(NodeKey.addresses) ? nil : single
     }
     let all = Reader<[Located<IPAddress>]>.list(
       of: address,
@@ -164,8 +164,8 @@ extension Reader where Value == DraftNode {
       count: 1...16,
       complete: true
     )
-    let addresses = map.required("addresses", or: ["address"], all, example: "addresses: [192.0.2.11]")
-    _ = map.optional("address", address)
+    let addresses = map.required(NodeKey.addresses, or: [NodeKey.address], all, example: "addresses: [192.0.2.11]")
+    _ = map.optional(NodeKey.address, address)
     return addresses
   }
 }

@@ -16,21 +16,21 @@ extension Reader where Value == DraftGroup {
   fileprivate static func group(_ name: Located<String>, _ keys: KeyTable<DraftGroup, GroupSettings>) -> Reader {
     section("a group's settings", example: "{ virtual-addresses: [192.0.2.10/24 on eth0], priority: { alpha: 200 } }") {
       map in
-      let interface = map.optional("interface", .interface)
+      let interface = map.optional(GroupKey.interface, .interface)
       let addresses: [DraftAddress]? = virtualAddresses(map, on: interface)
       let preferred: [VirtualAddress] = (addresses ?? []).filter(\.isPreferred).map(\.address.value)
-      let hasVIPs = map.has("virtual-addresses")
-      let probes = map.optional("probes", Reader<[DraftProbe]>.probes(hasVIPs: hasVIPs).withKeys)
+      let hasVIPs = map.has(GroupKey.virtualAddresses)
+      let probes = map.optional(GroupKey.probes, Reader<[DraftProbe]>.probes(hasVIPs: hasVIPs).withKeys)
       adviseProbes(map)
-      map.accept("judge", for: "require")
-      let rule = map.optional("require", .rule(among: probes?.keys ?? []))
-      let electionProtocol = map.located("protocol", .electionProtocol)
-      let isDirectReturn: Bool = map.optional("direct-return", .bool) ?? false
+      map.accept("judge", for: GroupKey.require)
+      let rule = map.optional(GroupKey.require, .rule(among: probes?.keys ?? []))
+      let electionProtocol = map.located(GroupKey.electionProtocol, .electionProtocol)
+      let isDirectReturn: Bool = map.optional(GroupKey.directReturn, .bool) ?? false
       let mode = ModeKeys(map)
       let traits = GroupTraits(map, electionProtocol?.value, mode, isDirectReturn: isDirectReturn)
       traits.rejectKeys(in: map)
       let provider: DraftProvider? = .read(from: map)
-      if traits.isInCloud, !map.has("virtual-addresses") { traits.rejectKeysWithoutAddresses(in: map) }
+      if traits.isInCloud, !map.has(GroupKey.virtualAddresses) { traits.rejectKeysWithoutAddresses(in: map) }
       return DraftGroup(
         name: name,
         virtualAddresses: addresses?.map(\.address) ?? [],
@@ -39,33 +39,33 @@ extension Reader where Value == DraftGroup {
         prefixRoutes: written(\.hasPrefixRoute, of: addresses),
         labels: written(\.label, of: addresses),
         preferred: Set(preferred),
-        routes: map.optional("routes", .routes(of: addresses?.map(\.address.value) ?? [])) ?? [],
-        rules: map.optional("rules", .rules) ?? [],
-        services: map.optional("services", .services(of: addresses?.map(\.address.value) ?? [])) ?? [],
-        virtualMAC: map.located("virtual-mac", .virtualMAC),
-        virtualRouter: map.located("virtual-router", .virtualRouter),
-        isWithoutVirtualRouter: !map.has("virtual-router"),
+        routes: map.optional(GroupKey.routes, .routes(of: addresses?.map(\.address.value) ?? [])) ?? [],
+        rules: map.optional(GroupKey.rules, .rules) ?? [],
+        services: map.optional(GroupKey.services, .services(of: addresses?.map(\.address.value) ?? [])) ?? [],
+        virtualMAC: map.located(GroupKey.virtualMAC, .virtualMAC),
+        virtualRouter: map.located(GroupKey.virtualRouter, .virtualRouter),
+        isWithoutVirtualRouter: !map.has(GroupKey.virtualRouter),
         priorities: mode.isAnycast
-          ? map.optional("priority", .priorities)
-          : map.required("priority", .priorities, example: "priority: { alpha: 200, beta: 100 }"),
+          ? map.optional(GroupKey.priority, .priorities)
+          : map.required(GroupKey.priority, .priorities, example: "priority: { alpha: 200, beta: 100 }"),
         mode: mode,
         electionProtocol: electionProtocol,
-        vrrp: map.located("vrrp", .vrrp),
-        safety: map.located("safety", .safety),
-        preempt: map.optional("preempt", .bool) ?? true,
-        preemptDelay: map.located("preempt-delay", .duration(in: .zero ... .seconds(86_400))),
+        vrrp: map.located(GroupKey.vrrp, .vrrp),
+        safety: map.located(GroupKey.safety, .safety),
+        preempt: map.optional(GroupKey.preempt, .bool) ?? true,
+        preemptDelay: map.located(GroupKey.preemptDelay, .duration(in: .zero ... .seconds(86_400))),
         probes: judged(probes?.value ?? [], by: rule, map.subject.diagnostics),
         rule: rule,
-        whenAllFail: map.optional("when-all-fail", .whenAllFail) ?? (mode.isAnycast ? .drop : .keep),
-        preemptPosition: map.keyPosition("preempt"),
-        whenAllFailPosition: map.keyPosition("when-all-fail"),
-        onConflict: map.optional("on-conflict", .conflictRule) ?? .keep,
-        announcement: map.located("announce", .announcement),
+        whenAllFail: map.optional(GroupKey.whenAllFail, .whenAllFail) ?? (mode.isAnycast ? .drop : .keep),
+        preemptPosition: map.keyPosition(GroupKey.preempt),
+        whenAllFailPosition: map.keyPosition(GroupKey.whenAllFail),
+        onConflict: map.optional(GroupKey.onConflict, .conflictRule) ?? .keep,
+        announcement: map.located(GroupKey.announce, .announcement),
         traits: traits,
         resetsConnections: resetsConnections(map, traits),
-        drain: map.located("drain", .duration(in: .seconds(1) ... .seconds(3_600))),
-        rideThrough: map.located("ride-through", .duration(in: .zero ... .seconds(60))),
-        healthPort: map.located("health-port", .healthPort),
+        drain: map.located(GroupKey.drain, .duration(in: .seconds(1) ... .seconds(3_600))),
+        rideThrough: map.located(GroupKey.rideThrough, .duration(in: .zero ... .seconds(60))),
+        healthPort: map.located(GroupKey.healthPort, .healthPort),
         provider: provider,
         values: keys.read(map)
       )
@@ -85,14 +85,16 @@ extension Reader where Value == DraftGroup {
   /// A provider or a load balancer may serve an address that the host never sees.
   private static func virtualAddresses(_ map: MappingReader, on interface: String?) -> [DraftAddress]? {
     let reader: Reader<[DraftAddress]> = .virtualAddresses(on: interface)
-    guard !map.has("provider"), !map.has("health-port") else { return map.optional("virtual-addresses", reader) }
-    return map.required("virtual-addresses", reader, example: "virtual-addresses: [192.0.2.10/24 on eth0]")
+    guard !map.has(GroupKey.provider), !map.has(GroupKey.healthPort) else {
+      return map.optional(GroupKey.virtualAddresses, reader)
+    }
+    return map.required(GroupKey.virtualAddresses, reader, example: "virtual-addresses: [192.0.2.10/24 on eth0]")
   }
 
   private static func resetsConnections(_ map: MappingReader, _ traits: GroupTraits) -> Bool {
-    let wish: Bool? = map.optional("reset-connections", .bool)
+    let wish: Bool? = map.optional(GroupKey.resetConnections, .bool)
     if wish == true, case (.directReturn, let cause)? = traits.obstacle(to: .reset) {
-      map.reject(["reset-connections"], because: cause, "remove `reset-connections`")
+      map.reject([GroupKey.resetConnections], because: cause, "remove `reset-connections`")
     }
     return wish ?? true
   }
@@ -187,21 +189,25 @@ extension Reader where Value == [DraftAddress] {
 extension Reader where Value == DraftAddress {
   fileprivate static func virtualAddress(on interface: String?) -> Reader {
     let mapping = Reader.section("a virtual address", example: "192.0.2.10/24 on eth0") { map -> DraftAddress? in
-      let own = map.optional("interface", .interface)
-      let isTracked = map.optional("track", .bool) ?? true
-      let hasPrefixRoute = map.optional("prefix-route", .bool)
-      let isAdvertised: Bool = map.optional("advertise", .bool) ?? true
-      let label: String? = map.optional("label", Reader<String>.scalar("a label", AddressText.label))
-      let isPreferred: Bool = map.optional("preferred", .bool) ?? false
+      let own = map.optional(GroupKey.interface, .interface)
+      let isTracked = map.optional(GroupKey.track, .bool) ?? true
+      let hasPrefixRoute = map.optional(GroupKey.prefixRoute, .bool)
+      let isAdvertised: Bool = map.optional(GroupKey.advertise, .bool) ?? true
+      let label: String? = map.optional(GroupKey.label, Reader<String>.scalar("a label", AddressText.label))
+      let isPreferred: Bool = map.optional(GroupKey.preferred, .bool) ?? false
       let text = Reader<Written>.scalar("a virtual address", example: "192.0.2.10/24", Written.init)
       let written = map.required("address", text.located, example: "address: 192.0.2.10/24")
       guard let written else { return nil }
       if written.value.address.family == .v4 {
-        map.reject(["preferred"], because: "only IPv6 VIPs are deprecated", "name the VIP as the `source` of a route")
+        map.reject(
+          [GroupKey.preferred],
+          because: "only IPv6 VIPs are deprecated",
+          "name the VIP as the `source` of a route"
+        )
       } else {
-        map.reject(["label"], because: "Linux has no labels for IPv6 addresses", "remove `label`")
+        map.reject([GroupKey.label], because: "Linux has no labels for IPv6 addresses", "remove `label`")
       }
-      if map.has("interface") {
+      if map.has(GroupKey.interface) {
         guard own != nil else { return nil }
         guard written.value.interface == nil || written.value.interface == own else {
           map.subject.diagnostics.error(

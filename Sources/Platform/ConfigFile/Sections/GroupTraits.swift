@@ -7,9 +7,10 @@ struct GroupTraits {
   private let all: [GroupTrait]
 
   private static let keys: KeyValuePairs<String, Capability> = [
-    "announce": .announce, "virtual-mac": .virtualMAC, "safety": .quorum, "preempt": .preemption,
-    "preempt-delay": .preemption, "when-all-fail": .keepUnhealthy, "on-conflict": .conflictRule,
-    "handover-only": .manualMoves, "reset-connections": .reset,
+    GroupKey.announce: .announce, GroupKey.virtualMAC: .virtualMAC, GroupKey.safety: .quorum,
+    GroupKey.preempt: .preemption,
+    GroupKey.preemptDelay: .preemption, GroupKey.whenAllFail: .keepUnhealthy, GroupKey.onConflict: .conflictRule,
+    GroupKey.handoverOnly: .manualMoves, GroupKey.resetConnections: .reset,
   ]
 
   private static let waysOutOfVRRP: [Capability: String] = [
@@ -23,7 +24,8 @@ struct GroupTraits {
       case .vrrp: election == .vrrp
       case .anycast: mode.isAnycast
       case .bgp: mode.bgp != nil
-      case .provider, .healthPort: map.has(trait.rawValue)
+      case .provider: map.has(GroupKey.provider)
+      case .healthPort: map.has(GroupKey.healthPort)
       case .directReturn: isDirectReturn
       }
     }
@@ -44,7 +46,7 @@ struct GroupTraits {
       guard let (trait, cause) = obstacle(to: capability), trait != .directReturn else { continue }
       map.reject([key], because: cause, (trait == .vrrp ? Self.waysOutOfVRRP[capability] : nil) ?? "remove it")
     }
-    if case (.provider, let cause)? = obstacle(to: .drain) { map.reject(["drain"], because: cause, "remove it") }
+    if case (.provider, let cause)? = obstacle(to: .drain) { map.reject([GroupKey.drain], because: cause, "remove it") }
     guard let routed = all.first(where: { $0 == .anycast || $0 == .bgp }) else { return }
     for trait in all { reject(trait, beside: "`\(routed.rawValue)`", in: map) }
   }
@@ -54,16 +56,25 @@ struct GroupTraits {
     let either = "remove one of them"
     switch trait {
     case .anycast, .bgp: break
-    case .vrrp: map.reject(["protocol"], because: "VRRP moves addresses on one link, and excludes \(routes)", either)
+    case .vrrp:
+      map.reject(
+        [GroupKey.electionProtocol],
+        because: "VRRP moves addresses on one link, and excludes \(routes)",
+        either
+      )
     case .provider:
-      map.reject(["provider"], because: "with \(routes), routers find the VIPs, and no cloud has to move them", either)
+      map.reject(
+        [GroupKey.provider],
+        because: "with \(routes), routers find the VIPs, and no cloud has to move them",
+        either
+      )
     case .healthPort:
-      guard let port = map.located("health-port", .healthPort) else { return }
+      guard let port = map.located(GroupKey.healthPort, .healthPort) else { return }
       let cause = "with \(routes), routers find the VIPs, and no balancer has to"
       map.subject.diagnostics.error(at: port.position, "`health-port` in \(map.subject.name): \(cause)", either)
     case .directReturn:
       map.reject(
-        ["direct-return"],
+        [GroupKey.directReturn],
         because: "a real server keeps the VIP on `lo` at all times, and with \(routes) Baton adds and removes it",
         "run the real servers on other hosts, and remove it"
       )
@@ -72,9 +83,12 @@ struct GroupTraits {
 
   /// Reports the keys that mean nothing without `virtual-addresses`.
   func rejectKeysWithoutAddresses(in map: MappingReader) {
-    let keys: [String] = ["interface", "routes", "rules", "services", "announce", "direct-return", "reset-connections"]
+    let keys: [String] = [
+      GroupKey.interface, GroupKey.routes, GroupKey.rules, GroupKey.services, GroupKey.announce, GroupKey.directReturn,
+      GroupKey.resetConnections,
+    ]
     map.reject(
-      keys + (contains(.vrrp) ? ["protocol"] : []),
+      keys + (contains(.vrrp) ? [GroupKey.electionProtocol] : []),
       because: "it needs an address on the host, and the group has no `virtual-addresses`",
       "remove it, or add `virtual-addresses`"
     )

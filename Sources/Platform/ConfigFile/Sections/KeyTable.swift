@@ -18,8 +18,15 @@ struct KeyTable<Source, Whole> {
   /// A reload names changed keys in this order.
   var rows: [Row] = []
 
-  mutating func add(_ name: String, since release: Version, _ fields: KeyField<Source, Whole>...) {
-    rows.append(Row(name: name, release: release, fields: fields))
+  /// A nested key without a row has the release of its section.
+  mutating func add(
+    _ name: String,
+    in sections: [String] = [],
+    since release: Version,
+    _ fields: KeyField<Source, Whole>...
+  ) {
+    let path: [String] = sections + [name]
+    rows.append(Row(name: path.joined(separator: "."), release: release, fields: fields))
   }
 
   /// Reads the keys whose rows have a reader. Messages offer them in alphabetical order.

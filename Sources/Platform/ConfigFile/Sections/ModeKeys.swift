@@ -18,12 +18,13 @@ struct ModeKeys {
   var cause: String { isAnycast ? "`mode: anycast`" : "`bgp`" }
 
   init(_ map: MappingReader) {
-    anycast = map.located("mode", Reader<Mode>.word).flatMap { $0.value == .anycast ? $0.position : nil }
-    bgp = map.located("bgp", Reader<GroupAnnouncement?>.announcement).flatMap { written in
+    anycast = map.located(GroupKey.mode, Reader<Mode>.word).flatMap { $0.value == .anycast ? $0.position : nil }
+    bgp = map.located(GroupKey.bgp, Reader<GroupAnnouncement?>.announcement).flatMap { written in
       written.value.map { Located(value: $0, position: written.position) }
     }
     let name: Reader<Located<String>> = Reader<String>.name(of: "node").located
-    handoverOnly = map.optional("handover-only", .oneOrMore(of: name, "node", plural: "nodes", count: 1...16)) ?? []
+    handoverOnly =
+      map.optional(GroupKey.handoverOnly, .oneOrMore(of: name, "node", plural: "nodes", count: 1...16)) ?? []
   }
 }
 

@@ -19,8 +19,8 @@ struct DraftProvider {
   }
 
   static func read(from group: MappingReader) -> DraftProvider? {
-    let provider: Located<DraftProvider>? = group.located("provider", .provider)
-    guard let provider, !group.has("virtual-addresses") else { return provider?.value }
+    let provider: Located<DraftProvider>? = group.located(GroupKey.provider, .provider)
+    guard let provider, !group.has(GroupKey.virtualAddresses) else { return provider?.value }
     guard provider.value.namesAddresses else {
       group.subject.diagnostics.error(
         at: provider.position,

@@ -73,8 +73,8 @@ extension Reader where Value == DraftVRRP {
           .list(of: address, "address", plural: "addresses", count: 1...64, complete: true)
         ) ?? [],
         checksum: map.optional("checksum", checksum),
-        interface: map.located("interface", .interface),
-        multicastGroup: map.located("multicast-group", group)
+        interface: map.located(GroupKey.interface, .interface),
+        multicastGroup: map.located(GroupKey.multicastGroup, group)
       )
     }
   }
