@@ -17,8 +17,8 @@ package struct Errno: Error, Hashable, Sendable {
     self.detail = detail
   }
 
-  /// Whether this process, or the host, has run out of something: files, memory, processes. Where others can be short of
-  /// something as well, it is for the caller to know whose shortage it is.
+  /// Whether this process or the host has run out of files, memory or processes. If another party could cause the same
+  /// error, the caller must tell the two apart.
   package var isShortage: Bool { [EMFILE, ENFILE, ENOMEM, ENOBUFS, EAGAIN].contains(code) }
 
   /// The cause of the system call that failed just now on this thread.

@@ -69,7 +69,7 @@ package struct Diagnostic: Hashable, Sendable {
     return marked
   }
 
-  /// The same, where it does not keep the file from being used.
+  /// The same diagnostic as a warning, which does not keep the file from being used.
   package var asWarning: Diagnostic {
     Diagnostic(file: file, position: position, severity: .warning, message: message, suggestion: suggestion)
   }
@@ -103,7 +103,7 @@ extension Diagnostic: CustomStringConvertible {
 package struct ConfigurationErrors: Error, Hashable, Sendable, CustomStringConvertible {
   /// At least one error; warnings found on the way are among them.
   package let diagnostics: [Diagnostic]
-  /// The nodes' names, where nothing is wrong but that this host has none of them: it may get its name late (DHCP).
+  /// The nodes' names, if the only error is that the host name matches none. DHCP may set the host name late.
   package let awaitedNames: [String]
 
   package init(_ diagnostics: [Diagnostic], awaitedNames: [String] = []) {

@@ -1,11 +1,11 @@
-// A mapping that remembers which of its keys were asked for: what is left over at the end is unknown, and the keys that
-// were asked for are what a misspelt one is compared with. So the list of known keys is written nowhere twice.
+// A mapping that records which keys were requested. Any other key is unknown, and is compared with the requested ones
+// to find a misspelling. So no second list of known keys is needed.
 
 import Base
 
 /// Reads the entries of one mapping, key by key.
 final class MappingReader {
-  /// How messages call the mapping, and where they go.
+  /// The mapping's name in messages, and the collector of those messages.
   let subject: Subject
   /// Where the mapping begins.
   let position: SourcePosition
@@ -85,7 +85,7 @@ final class MappingReader {
     for key in keys where has(key) { hints[key] = suggestion() }
   }
 
-  /// The text of a key, which does not become known by this.
+  /// Returns a key's text without marking the key as known.
   func peek(_ key: String) -> String? {
     if case .scalar(let text)? = entry(key)?.value.content { text } else { nil }
   }

@@ -44,7 +44,7 @@ package enum ProgramFault: Hashable, Sendable {
     }
   }
 
-  /// The helper's way to say it.
+  /// The fault, encoded as the helper's answer.
   package var answer: Errno {
     switch self {
     case .cannotRun(let cause): Errno(code: ENOEXEC, detail: cause)

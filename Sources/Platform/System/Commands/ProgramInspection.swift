@@ -3,7 +3,7 @@
 import CLinux
 import Glibc
 
-/// A look at a program that the operator names, as this process sees the file system.
+/// An inspection of a configured program, in this process's view of the file system.
 package struct ProgramInspection: Hashable, Sendable {
   /// A file that users other than the trusted ones and the program's own could replace.
   package struct WeakFile: Hashable, Sendable {
@@ -22,14 +22,14 @@ package struct ProgramInspection: Hashable, Sendable {
     package let weaknesses: [PathWalk.Weakness]
   }
 
-  /// Why it could not be run as things are; nil when nothing speaks against it.
+  /// Why the program cannot run now; nil if no obstacle is known.
   package private(set) var obstacle: String?
   /// The weak files that it is known to run.
   package private(set) var weakFiles: [WeakFile] = []
   /// Whether replacing the program could gain a user privileges.
   package private(set) var hasOwnRights = false
   /// Whether all of its files were found, so that the weaknesses are known.
-  package private(set) var isComplete: Bool = false
+  package private(set) var isComplete = false
 
   /// - Parameters:
   ///   - arguments: The path of the executable, and its arguments.
@@ -42,7 +42,8 @@ package struct ProgramInspection: Hashable, Sendable {
       return
     }
     let chain = ProgramChain(arguments, as: user, identity)
-    (obstacle, isComplete) = (chain.obstacle, chain.isComplete)
+    obstacle = chain.obstacle
+    isComplete = chain.isComplete
     if obstacle != nil, let path: String = arguments.first, case let shown = ProgramPath.shown(path), shown != path {
       obstacle = "`\(shown)` is read as one path; put commas between the program and its arguments"
     }
@@ -57,7 +58,7 @@ package struct ProgramInspection: Hashable, Sendable {
     }
   }
 
-  /// Applies the rule of a load to a program that this process is about to start.
+  /// Repeats the check of a configuration load on a program that this process is about to start.
   static func admit(_ arguments: [String], as identity: Identity) throws(StartFailure) {
     guard HelperLink.trustedUsers.contains(identity.user.id), let path: String = arguments.first else { return }
     let program: PathWalk
@@ -89,7 +90,8 @@ package struct ProgramInspection: Hashable, Sendable {
 
   private mutating func add(_ walks: [PathWalk], as use: WeakFile.Use, trusting users: Set<uid_t>) {
     for walk in walks {
-      let (path, weaknesses) = (walk.places.last?.path ?? "", walk.weaknesses(trusting: users))
+      let path = walk.places.last?.path ?? ""
+      let weaknesses = walk.weaknesses(trusting: users)
       guard !weaknesses.isEmpty, !weakFiles.contains(where: { $0.path == path && $0.weaknesses == weaknesses }) else {
         continue
       }
