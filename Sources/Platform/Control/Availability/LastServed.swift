@@ -58,7 +58,7 @@ package struct LastServed: Sendable {
     var entry: Entry = entries[group] ?? Entry()
     switch sighting {
     case .taken: entry.change(to: local, at: time)
-    case .released: entry.change(to: nil, at: time)
+    case .released, .heldByStranger: entry.change(to: nil, at: time)
     // With VRRP, the master may be a router outside the cluster.
     case .held(let node, _): entry.change(to: nodes.contains(node) ? node : nil, at: time)
     case .vacant(let span): entry.change(to: nil, at: time + (.zero - span))
