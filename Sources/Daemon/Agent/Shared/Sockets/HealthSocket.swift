@@ -2,6 +2,7 @@
 // the port when this node becomes master. To listen and to stop are then single calls that do not wait.
 
 import Base
+import CLinux
 import Glibc
 import System
 
