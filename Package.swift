@@ -111,7 +111,7 @@ let package = Package(
     core.library("Balancing", ["Base", "Health"]),  // virtual services
     core.library("VRRP", ["Base"]),
     core.library("Etcd", ["Base", "Protocols"]),  // etcd as arbiter
-    core.library("Settings", ["Balancing", "Base", "BGP", "Etcd", "Health", "Protocols", "VRRP"]),
+    core.library("Settings", ["Balancing", "Base", "BGP", "Etcd", "Health", "VRRP"]),
     core.library("Connections", ["Base", "BGP", "Settings"]),
     core.library("Heartbeats", ["Base", "Health", "Settings"]),  // records, sessions and failure detection
     core.library("Election", ["Base", "Etcd", "Health", "Heartbeats", "Settings", "VRRP"]),

@@ -102,8 +102,7 @@ final class HostEffects {
     case .refuseClients(let addresses, let time): refusals.hold(addresses, for: time)
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
-      let datagram: [UInt8] = transport.encode(heartbeat, among: driver.peers)
-      obituaries.keep(datagram, for: heartbeat, to: peer, driver.settings)
+      obituaries.keep(transport.encode(heartbeat, among: driver.peers), for: heartbeat, to: peer, driver.settings)
     case .addAddresses(let group, let operation, let addresses):
       drains.end(addresses)
       network.change(addresses, present: true, (group, operation), for: driver)

@@ -197,7 +197,7 @@ extension Event {
     case .primary(_, let news): news.fields
     case .rivalSeen(_, let node): MasterPayload(rival: node).fields
     case .heartbeatsBlocked(_, let node): BlockedPayload(node: node).fields
-    case .unknownHolder(_, let mac): BlockedPayload(node: mac.description).fields
+    case .unknownHolder(_, let mac): BlockedPayload(node: mac.description, isStranger: true).fields
     case .vipUnanswered(_, let node, let span): BlockedPayload(node: node, silence: span).fields
     case .addressRepaired(_, let address): ["address": "\(address.address)", "interface": address.interface]
     case .addressFault(_, let address, let bar):

@@ -66,6 +66,7 @@ extension EventRecord {
       return [(.cutOff(from: node), time)]
     case .blocked:
       guard let node = blocked?.node else { return [] }
+      if blocked?.isStranger == true { return [(.heldByStranger(node), time)] }
       guard let silence = blocked?.silence else { return [(.held(by: node), time)] }
       return [(.lost(node, silence: silence, OutageCause(.unknown, "\(node) stopped answering pings")), time)]
     case .peer:

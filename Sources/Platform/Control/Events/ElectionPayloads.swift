@@ -81,11 +81,14 @@ package struct BlockedPayload {
 
   package var node: String? { fields["node"] }
   package var silence: Duration? { Duration(microsecondsField: fields["silenceMicroseconds"]) }
+  /// Whether `node` is the MAC address of a host outside the cluster.
+  package var isStranger: Bool { fields["stranger"] == "true" }
 }
 
 extension BlockedPayload {
-  package init(node: String, silence: Duration? = nil) {
+  package init(node: String, silence: Duration? = nil, isStranger: Bool = false) {
     fields = ["node": node]
+    fields["stranger"] = isStranger ? "true" : nil
     fields["silenceMicroseconds"] = silence?.microsecondsField
   }
 }
