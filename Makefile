@@ -252,7 +252,7 @@ test-ansible: $(if $(PACKAGE),,deb)
 ## Compares the RPM with the Debian package and `make place`, and tries it on a pair.
 # RPM=FILE.rpm and PACKAGE=FILE.deb try packages of PROGRAMS that are built already.
 test-rpm: $(if $(RPM),,rpm) $(if $(PACKAGE),,deb)
-	for part in check rpm systemd; do etc/dev/install-dependencies $$part || exit 1; done
+	for part in check rpm image systemd; do etc/dev/install-dependencies $$part || exit 1; done
 	Tests/System/Packaging/run $(PROGRAMS) $(or $(RPM),.build/baton-*.rpm) $(or $(PACKAGE),.build/baton_*.deb)
 	Tests/System/Systemd/run $(SUITE) $(or $(RPM),.build/baton-*.rpm) "$(or $(CASES),package)"
 
