@@ -12,11 +12,15 @@ struct PatroniAnswer: Decodable {
   private let start: String?
   private let timeline: UInt32?
   private let system: String?
-  /// Patroni reports this field from version 3.0.3 on.
   private let replicationState: String?
+  private let patroni: Software?
+
+  private struct Software: Decodable {
+    let version: String
+  }
 
   private enum CodingKeys: String, CodingKey {
-    case state, role, timeline
+    case state, role, timeline, patroni
     case start = "postmaster_start_time"
     case system = "database_system_identifier"
     case replicationState = "replication_state"
@@ -33,6 +37,14 @@ struct PatroniAnswer: Decodable {
     timeline = try? members.decode(UInt32.self, forKey: .timeline)
     system = try? members.decode(String.self, forKey: .system)
     replicationState = try? members.decode(String.self, forKey: .replicationState)
+    patroni = try? members.decode(Software.self, forKey: .patroni)
+  }
+
+  /// Patroni omits `replication_state` for a replica that is not streaming. Before 3.0.4 it never reports it.
+  private var isStreaming: Bool {
+    if let replicationState { return replicationState == "streaming" }
+    let version: [Int] = patroni?.version.split(separator: ".").compactMap { Int($0) } ?? []
+    return version.lexicographicallyPrecedes([3, 0, 4])
   }
 
   /// Returns the failure, if any, and the role that Patroni's response reports.
@@ -71,7 +83,7 @@ struct PatroniAnswer: Decodable {
       role: found.evidenceRole,
       instance: start.map(RoleEvidence.hash),
       history: timeline.map { .timeline($0, system: RoleEvidence.hash(system ?? "")) },
-      isReplicating: found == .replica && replicationState ?? "streaming" == "streaming"
+      isReplicating: found == .replica && isStreaming
     )
   }
 }
