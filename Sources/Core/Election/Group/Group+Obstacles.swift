@@ -1,7 +1,7 @@
 // Finds out why a group without a master stays down, from the same conditions that decide a takeover.
 
 extension Group {
-  /// What keeps this node from taking a group that has no master. The list is never empty.
+  /// Returns the obstacles to taking a group that has no master. The list is never empty.
   func obstacles(_ context: Context) -> [Obstacle] {
     // If a peer hears a master, advice to override the quorum would cause a split brain.
     if let peer = peers.indices.first(where: { peers.report(of: $0, context)?.hearsMaster == true }) {

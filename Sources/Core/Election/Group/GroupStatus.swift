@@ -27,7 +27,7 @@ package struct GroupStatus: Sendable {
   package let gaps: [Ineligibility]
   /// Why this backup would not take over. Nil if it would, or if the node is not a backup.
   package let hindrance: Ineligibility?
-  /// What keeps this node from taking the group. Empty while a host is known to serve it.
+  /// The obstacles to a takeover by this node. Empty while a host is known to serve it.
   package let obstacles: [Obstacle]
   /// Hosts outside the cluster that answer for an address of the group.
   package let claims: [AddressConflict]

@@ -1,11 +1,11 @@
-// What a kind of probe declares about itself. CONTRIBUTING.md has the recipe for a new kind.
+// Each kind of probe declares its traits here. CONTRIBUTING.md has the recipe for a new kind.
 
 import Base
 import Protocols
 
 /// The facts that all probes of one kind share.
 package struct ProbeTraits: Sendable {
-  /// What is probed. A bare connection is closed without a request or login, as `baton drill` does many times a second.
+  /// The target. A bare connection is closed without a request or login, as `baton drill` does many times a second.
   package enum Subject: Hashable, Sendable {
     /// A service on a TCP port or a Unix socket.
     case tcpService(allowsBareConnections: Bool)
@@ -86,7 +86,7 @@ extension Watching {
   package func move(to endpoint: Endpoint) -> ProbeSpecification.Kind? { nil }
 }
 
-/// What a watch uses on the host.
+/// The host's resources that a watch uses.
 package struct WatchNeeds {
   /// The most descriptors that are open at once.
   package var descriptors: Int

@@ -1,4 +1,4 @@
-// What nodes tell each other about a replaced configuration file. Docs/Design/Election.md#outdated-files
+// Nodes exchange these records about a replaced configuration file. Docs/Design/Election.md#outdated-files
 
 import Base
 

@@ -7,7 +7,7 @@ import Health
 package struct KeyRelease {
   /// As in the manual: `groups.NAME.drain`.
   let path: String
-  /// What messages call the key.
+  /// The key's name in messages.
   package let name: String
   package let release: Version
   /// Restricts the entry to some of the mappings that have the key.

@@ -17,7 +17,7 @@ extension StatusReport {
     return lastMove(of: group.name, to: master, history) ?? "\(master) is master of \(group.name)."
   }
 
-  /// What else bears on the group's state, one sentence each.
+  /// Further notes on the group's state, one sentence each.
   package func notes(on group: GroupReport) -> [String] {
     var notes: [String] = []
     if let holder = group.unknownHolder {

@@ -48,7 +48,7 @@ extension EventRecord {
   /// The groups that it concerns; nil if it concerns the node.
   var namedGroups: [String]? { groups ?? group.map { [$0] } }
 
-  /// What the record shows about who serves its groups.
+  /// The changes of master that the record shows.
   var sightings: [(Sighting, Timestamp)] {
     let shared: [(Sighting, Timestamp)] = isAnycast ? [(.shared, time)] : []
     switch kind {

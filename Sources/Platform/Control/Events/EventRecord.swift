@@ -68,7 +68,7 @@ package struct WhyReport: Codable, Hashable, Sendable {
   package var time: Timestamp
   /// The answer in one sentence.
   package var headline: String
-  /// What else bears on the state, one sentence each; nil from a daemon before 0.5.0.
+  /// Further notes on the state, one sentence each; nil from a daemon before 0.5.0.
   @Nullable package var notes: [String]? = nil
   /// What led there, oldest first, as far as this incarnation of the agent knows.
   package var transitions: [EventRecord]

@@ -4,7 +4,7 @@ package struct ObstacleReport: Codable, Hashable, Sendable {
   /// Each of the three texts is one or more full sentences.
   package var cause: String
   package var wayOut: String
-  /// What can go wrong if the operator takes the way out.
+  /// The risk of taking the way out.
   package var risk: String
 
   package init(cause: String, wayOut: String, risk: String) {

@@ -1,6 +1,6 @@
 // A probe's state on the reporting node and on its peers. Part of StatusReport's schema.
 
-/// What a node's heartbeat says of one of its probes.
+/// A probe's result, from its node's heartbeat.
 package struct PeerProbeReport: Codable, Hashable, Sendable {
   package var name: String
   /// The kind of its last outcome: `passed`, `connection refused`, …; `unknown` before the first.
@@ -66,11 +66,11 @@ package struct ProbeReport: Codable, Hashable, Sendable {
   /// The target, such as `127.0.0.1:80` or `GET http://127.0.0.1:80/health`.
   package var target: String
   package var verdict: Verdict
-  /// What the last attempt found, in the words of the journal; nil before the first.
+  /// The last attempt's result, in the words of the journal; nil before the first.
   @Nullable package var lastOutcome: Outcome?
   /// How long the last successful attempt took; nil before one.
   @Nullable package var latencyMicroseconds: Int64?
-  /// What a failing verdict does: `ineligible`, `weight -50` for a priority lower by 50, `judge` where a rule decides,
+  /// A failing verdict's effect: `ineligible`, `weight -50` for a priority lower by 50, `judge` where a rule decides,
   /// or `ignore`.
   package var consequence: Consequence
   /// Since when the verdict holds; nil while it is unknown.

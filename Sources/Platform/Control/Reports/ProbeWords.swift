@@ -45,7 +45,7 @@ extension ProbeReport {
     package var isFailure: Bool { self != .passed && self != .unknown }
   }
 
-  /// What a failing verdict does.
+  /// A failing verdict's effect.
   package struct Consequence: OpenWord {
     package static let ineligible = Self(rawValue: "ineligible")
     package static let judge = Self(rawValue: "judge")

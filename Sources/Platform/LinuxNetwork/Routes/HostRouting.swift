@@ -1,7 +1,7 @@
 // Routes and rules that come and go with addresses. They are there while one of their group's addresses is: added after the
 // addresses and removed before them. Several groups may have the same one.
 //
-// What the host has by itself stays as it is. If it has a route with the same destination, table and metric, an IPv4 route
+// The host's own entries stay as they are. If it has a route with the same destination, table and metric, an IPv4 route
 // with a VIP as its source goes in front: the kernel removes that with the VIP, even if no process of Baton is left. Any
 // other route stays away, and that is reported.
 

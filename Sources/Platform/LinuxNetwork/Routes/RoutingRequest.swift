@@ -11,7 +11,7 @@ import System
 struct RoutingRequest {
   let route: VirtualRoute
 
-  /// What happens if there is a route with the same destination, table and metric; see ip-route(8).
+  /// The treatment of an existing route with the same destination, table and metric; see ip-route(8).
   enum Mode {
     /// The request fails with EEXIST.
     case exclusive

@@ -3,7 +3,7 @@
 import Base
 import Settings
 
-/// What a plan does to the quorum, in words. Pure.
+/// Describes a plan's effect on the quorum. Pure.
 struct QuorumChange {
   let cluster: ClusterState
   let target: ClusterFile

@@ -3,7 +3,7 @@
 import Base
 import Control
 
-/// What is known of a group at a past moment.
+/// A group's state at a past moment.
 struct PastStanding: Equatable {
   let group: String
   let time: Timestamp

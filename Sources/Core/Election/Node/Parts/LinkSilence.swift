@@ -1,4 +1,4 @@
-// What the measurement of outages needs to know about a link that gets no answers.
+// Describes a link without answers, for the measurement of outages.
 
 import Base
 import Settings

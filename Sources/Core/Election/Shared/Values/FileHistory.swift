@@ -1,4 +1,4 @@
-// What a node remembers of its configuration files across restarts. Docs/Design/Election.md#outdated-files
+// A node remembers its configuration files across restarts. Docs/Design/Election.md#outdated-files
 
 import Base
 import Settings
@@ -27,7 +27,7 @@ package struct FileHistory: Hashable, Codable, Sendable {
   }
 }
 
-/// What an outdated node knows of the file that has replaced its own.
+/// An outdated node's record of the file that has replaced its own.
 package struct OutdatedFile: Hashable, Codable, Sendable {
   /// The name of the master that has the newer file.
   package let replacedOn: String

@@ -2,7 +2,7 @@
 
 import Base
 
-/// What keeps this node from serving now. A `Reason`, by contrast, explains its last change of state.
+/// The reason why this node cannot serve now. A `Reason`, by contrast, explains its last change of state.
 package enum Obstacle: Hashable, Sendable {
   /// This peer hears a master that this node does not hear.
   case masterHeard(by: String)

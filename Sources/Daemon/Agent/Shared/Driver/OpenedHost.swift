@@ -1,4 +1,4 @@
-// What the services of a serving node start with.
+// The resources with which a serving node's services start.
 
 import LinuxNetwork
 
