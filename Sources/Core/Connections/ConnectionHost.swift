@@ -5,6 +5,8 @@ import Base
 /// The clock, the kernel, the election and the peers.
 package protocol ConnectionHost: AnyObject {
   var now: Instant { get }
+  /// The number of TCP sockets of all addresses.
+  var socketCount: Int { get }
 
   /// Lists what the kernel has; nil when it does not say.
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]?

@@ -1,7 +1,7 @@
 // Ends the TCP connections that a move has broken, so that no client waits for an answer that cannot come. It follows
 // the election and has no say in it. Docs/Design/Connections.md explains the whole.
 //
-//     holder        lists its connections every second, and replicates the differences      ListExchange
+//     holder        lists its connections regularly, and replicates the differences         ListExchange
 //     old holder    lists them once more, and aborts them when another host serves          Releases
 //     every node    lists broken connections until masters have had time to tickle them     BrokenFlows
 //     new holder    tickles what any node lists, unless it lives here                       Takeovers
@@ -62,9 +62,6 @@ package struct ConnectionTracker {
   private var unreported: [String: ResetCount] = [:]
   private var reportAt: Instant?
 
-  static let listingInterval: Duration = .seconds(1)
-  /// With very many connections, the pause between two listings is so many times as long as one of them.
-  static let pauseFactor: Int = 10
   /// The resets of one move come in portions, and are reported together.
   static let reportDelay: Duration = .milliseconds(250)
   /// How many connections are aborted or tickled before the tracker looks for news.
@@ -207,7 +204,7 @@ package struct ConnectionTracker {
   private mutating func list(_ host: some ConnectionHost) {
     guard !held.isEmpty, !plan.targets.isEmpty else { return listAt = nil }
     let begun: Instant = host.now
-    guard let due = listAt else { return listAt = begun + Self.listingInterval }
+    guard let due = listAt else { return listAt = begun + ListingPace.shortestPeriod }
     guard due <= begun || hasSkippedListing && exchange.hasRecipients else { return }
     hasSkippedListing = !exchange.hasRecipients
     let addresses: Set<IPAddress> = held.filter(plan.covers)
@@ -217,7 +214,12 @@ package struct ConnectionTracker {
       exchange.publish(found.served, for: addresses)
     }
     takeovers.prune(exchange.candidates())
-    listAt = begun + max(Self.listingInterval, (host.now - begun) * Self.pauseFactor)
+    // Connections to containers have no socket in this namespace.
+    let period: Duration = ListingPace.period(
+      after: host.now - begun,
+      sockets: max(host.socketCount, exchange.own.total)
+    )
+    listAt = begun + period
   }
 
   private mutating func abort(_ host: some ConnectionHost) {

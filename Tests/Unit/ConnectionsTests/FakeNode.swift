@@ -32,6 +32,8 @@ final class FakeNode: ConnectionHost {
   var tracker = ConnectionTracker()
   var now = Instant(nanoseconds: 0)
   var kernel: [LocalConnection] = []
+  var socketCount = 0
+  var listingCost = Duration.zero
   var hasAddress: Bool = false
   var holder: Holder = .nobody
   var isAnsweredElsewhere: Bool = false
@@ -66,7 +68,8 @@ final class FakeNode: ConnectionHost {
   }
 
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]? {
-    kernel.filter { addresses.contains($0.address) && ([.sockets, .all].contains(scope) || $0.kind != .client) }
+    now = now + listingCost
+    return kernel.filter { addresses.contains($0.address) && ([.sockets, .all].contains(scope) || $0.kind != .client) }
   }
 
   func has(_ address: IPAddress) -> Bool { hasAddress }

@@ -78,6 +78,7 @@ final class Resetter {
 
 extension Resetter: ConnectionHost {
   var now: Instant { world.hosts[host].clock.time(at: world.now) }
+  var socketCount: Int { world.waitingClients.sockets(on: host).count }
 
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]? {
     if scope == .served { world.waitingClients.connect(to: host, world) }

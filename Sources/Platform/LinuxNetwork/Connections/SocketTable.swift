@@ -29,6 +29,17 @@ package struct SocketTable: ~Copyable {
   /// The kernel tries the conditions of a filter one by one.
   static let mostFiltered: Int = 32
 
+  /// The number of TCP sockets in this thread's network namespace, without those in TIME_WAIT. It takes no walk of the table.
+  package static var count: Int {
+    ["sockstat", "sockstat6"].reduce(0) { (sum: Int, name: String) -> Int in
+      let bytes: [UInt8] = (try? FileContent(path: "/proc/thread-self/net/\(name)", limit: 4_096))?.bytes ?? []
+      let words: [Substring] = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+      // The line begins with "TCP: inuse 12" or "TCP6: inuse 12".
+      let number: Substring? = words.drop { !$0.hasPrefix("TCP") }.dropFirst(2).first
+      return sum + (number.flatMap { Int($0) } ?? 0)
+    }
+  }
+
   /// The sockets whose own address is one of these, and if asked for, those whose peer is.
   package mutating func connections(of addresses: Set<IPAddress>, withClients: Bool, withHandshakes: Bool = false)
     throws(SystemError)
@@ -36,18 +47,17 @@ package struct SocketTable: ~Copyable {
   {
     let filter: [UInt8] = addresses.count <= Self.mostFiltered ? Self.filter(addresses, withClients: withClients) : []
     var found: [LocalConnection] = []
-    // IPv4 clients of a dual-stack listener have IPv6 sockets.
-    for family in addresses.contains(where: { $0.family == .v4 }) ? [AF_INET, AF_INET6] : [AF_INET6] {
-      var request: inet_diag_req_v2 = Self.request(family: family)
-      request.idiag_states = Self.states | (withHandshakes ? Self.handshakes : 0)
-      do throws(Errno) {
-        _ = try socket.dump(Int(SOCK_DIAG_BY_FAMILY), payload: withUnsafeBytes(of: request) { Array($0) } + filter) {
-          Self.read($0, addresses, withClients: withClients, into: &found)
-          return nil as Never?
-        }
-      } catch {
-        throw SystemError("list TCP sockets", cause: error)
+    var request = inet_diag_req()
+    request.idiag_states = Self.states | (withHandshakes ? Self.handshakes : 0)
+    do throws(Errno) {
+      // This older request finds both families in one walk of the table. SOCK_DIAG_BY_FAMILY would take two even for
+      // an IPv4 address, since the clients of a dual-stack listener have IPv6 sockets.
+      _ = try socket.dump(Int(TCPDIAG_GETSOCK), payload: withUnsafeBytes(of: request) { Array($0) } + filter) {
+        Self.read($0, addresses, withClients: withClients, into: &found)
+        return nil as Never?
       }
+    } catch {
+      throw SystemError("list TCP sockets", cause: error)
     }
     return found
   }

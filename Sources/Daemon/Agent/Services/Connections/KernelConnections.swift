@@ -65,6 +65,7 @@ final class KernelConnections: ConnectionHost {
   }
 
   var now: Instant { BootClock.now }
+  var socketCount: Int { SocketTable.count }
 
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]? {
     let followsMove: Bool = scope == .sockets || scope == .all
