@@ -290,14 +290,14 @@ extension ByteReader {
     return DrainCause(String(decoding: bytes, as: UTF8.self))
   }
 
-  /// Reads spans, up to a family that is none; nil when there is none, or one is cut short or ends before it begins.
-  mutating func readAddresses() -> AddressSpans? {
+  /// Reads spans, up to a family that is none; nil when one is missing, is cut short or ends before it begins.
+  mutating func readAddresses(mayBeEmpty: Bool = false) -> AddressSpans? {
     var spans: [ClosedRange<IPAddress>] = []
     while let family = read(UInt8.self).flatMap(IPAddress.Family.init(rawValue:)) {
       guard let first = readAddress(family), let last = readAddress(family), first <= last else { return nil }
       spans.append(first...last)
     }
-    return spans.isEmpty ? nil : AddressSpans(spans: spans)
+    return spans.isEmpty && !mayBeEmpty ? nil : AddressSpans(spans: spans)
   }
 
   mutating func readAddress(_ family: IPAddress.Family) -> IPAddress? {

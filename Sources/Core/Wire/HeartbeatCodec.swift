@@ -187,8 +187,7 @@ package struct HeartbeatCodec: Sendable {
         heartbeat.standing = block.value.read(UInt8.self).flatMap(FileStanding.init(rawValue:))
       }
       if block.type == BlockType.replacement.rawValue {
-        let kept: AddressSpans? = block.value.isAtEnd ? AddressSpans() : block.value.readAddresses()
-        heartbeat.replacement = kept.map { ReplacementNotice(kept: $0) }
+        heartbeat.replacement = block.value.readAddresses(mayBeEmpty: true).map { ReplacementNotice(kept: $0) }
       }
       guard block.type == BlockType.group.rawValue else { continue }
       guard let record = block.value.readGroup() else { return nil }

@@ -20,3 +20,11 @@ func `a replacement notice fits a datagram and omits no address`(count: Int, isV
   #expect(bytes.count <= Heartbeat.longest)
   #expect(addresses.allSatisfy { notice.kept.contains($0) })
 }
+
+@Test func `a later release can append to a replacement notice without addresses`() throws {
+  let coder = try codec((7, secret))
+  let start = Array(coder.encode(example(groups: 0)).dropLast(KeyRing.macSize))
+  let block: [UInt8] = [BlockType.replacement.rawValue, 0, 2, 0xa5, 0xa5]
+  let heartbeat = try coder.decode(signed(start + block, coder))
+  #expect(heartbeat.replacement?.kept == AddressSpans())
+}
