@@ -15,7 +15,7 @@ import Settings
 /// The state machine of one group on one node.
 package struct Group: Hashable, Codable, Sendable {
   package internal(set) var id: WireID
-  @Boxed package internal(set) var settings: GroupSettings
+  package internal(set) var settings: GroupSettings
   /// The group's current state. `reason` and `since` say why and when it was entered.
   package internal(set) var state: State
   package internal(set) var reason: Reason = .started
@@ -38,10 +38,11 @@ package struct Group: Hashable, Codable, Sendable {
   /// The group's timers. `withPass` copies them and `operations` into a `Pass`, and stores them back afterwards.
   package private(set) var alarms = Alarms()
   private var operations = Operations()
+  private var inPlace = InPlace()
 
   package init(settings: GroupSettings, nodes: Int, peers: [String], term: UInt64, at now: Instant) {
     id = WireID(name: settings.name)
-    _settings = Boxed(wrappedValue: settings)
+    self.settings = settings
     terms = Terms(kept: term)
     probes = GroupProbes(settings, peers: peers)
     primary = PrimaryWatch(settings)

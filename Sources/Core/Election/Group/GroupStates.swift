@@ -54,7 +54,7 @@ package struct Mastership: Hashable, Codable, Sendable {
     /// The kernel is adding the addresses.
     case acquiring(operation: UInt64)
     /// The VIPs are configured on this host.
-    case holding(Holding)
+    indirect case holding(Holding)
     /// The kernel is removing the VIPs. After a failure, the removal is retried at `retryAt`.
     case releasing(operation: UInt64, next: AfterRelease, retryAt: Instant?)
   }
@@ -80,7 +80,7 @@ package struct Mastership: Hashable, Codable, Sendable {
 
 extension Group {
   /// The group's state on this node, with the data that belongs to each state.
-  package enum State: Hashable, Codable, Sendable {
+  package indirect enum State: Hashable, Codable, Sendable {
     /// The node listens for peers until `until`, and until the operation `cleaning` has removed leftover VIPs.
     case initial(until: Instant, cleaning: UInt64?)
     /// Ready to take over.

@@ -55,6 +55,12 @@ extension Node {
     )
   }
 
+  /// Reads a group without copying it. Returns nil if the group is not configured.
+  package mutating func ask<Answer>(_ id: WireID, _ question: (Group) -> Answer) -> Answer? {
+    guard let index = index(of: id) else { return nil }
+    return groups.ask(index) { question($0) }
+  }
+
   /// Applies `change` to one group and evaluates the group's rules. A group that is no longer configured is ignored.
   mutating func update(_ id: WireID, _ turn: inout Turn, _ change: (inout Group, inout Pass) -> Void) {
     if let index = index(of: id) { update([index], &turn, change) }

@@ -18,10 +18,10 @@ extension Node {
   }
 
   /// Opens the gate for the groups that were taken in this turn and cannot wait for the kernel's answer.
-  func openGatesEarly(_ turn: inout Turn) {
+  mutating func openGatesEarly(_ turn: inout Turn) {
     guard let ends = lease.runningEnd else { return }
     for case .addAddresses(let id, _, _) in turn.outbox.effects {
-      guard let position = index(of: id), groups[position].opensGateEarly else { continue }
+      guard let position = index(of: id), groups.ask(position, { $0.opensGateEarly }) else { continue }
       turn.outbox.effects.append(.openGate(groups[position].settings.virtualAddresses, until: ends))
     }
   }

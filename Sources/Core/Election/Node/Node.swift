@@ -45,6 +45,7 @@ package struct Node: Hashable, Codable, Sendable {
   var shutdown: Shutdown = .none
   /// Counts of authentic heartbeats that were rejected as misaddressed or not fresh.
   package internal(set) var rejected = Rejections()
+  private var inPlace = InPlace()
 
   /// A node that has not started yet.
   ///

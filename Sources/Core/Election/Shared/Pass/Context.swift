@@ -75,6 +75,7 @@ package struct Context: Sendable {
   var hooks = HookWindow()
   /// Whether `baton drill` is injecting faults.
   var isDrilled: Bool = false
+  let inPlace = InPlace()
 
   /// This node's index in the configured list of nodes.
   package var here: Int { members.here }

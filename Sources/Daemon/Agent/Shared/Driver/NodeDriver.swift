@@ -100,22 +100,16 @@ final class NodeDriver: HeartbeatReceiver {
   func localName(of group: WireID, on peer: WireID) -> String? { ask { $0.localName(of: group, on: peer) } }
   func isUnreached(in group: String) -> Bool { ask { $0.isUnreached(in: group) } }
   /// Whether this node holds the group's VIPs.
-  func holds(_ group: WireID) -> Bool {
-    ask { node in node.index(of: group).map { node.groups[$0].isHolding } ?? false }
-  }
+  func holds(_ group: WireID) -> Bool { node.ask(group) { $0.isHolding } ?? false }
   /// Whether a group is an anycast group that clients reach on another node.
-  func isServedElsewhere(_ group: WireID) -> Bool {
-    ask { node in node.index(of: group).map { node.groups[$0].isReachableElsewhere } ?? false }
-  }
+  func isServedElsewhere(_ group: WireID) -> Bool { node.ask(group) { $0.isReachableElsewhere } ?? false }
   /// Returns a group's settings, or nil if the group is not configured.
   func settings(of group: WireID) -> GroupSettings? {
     ask { node in node.index(of: group).map { node.settings.groups[$0] } }
   }
   /// Returns a group's health according to its probes, or nil if the group is not configured.
-  func health(of group: WireID) -> GroupHealth? { ask { node in node.index(of: group).map { node.groups[$0].health } } }
-  func sharedProbes(of group: WireID) -> [String] {
-    ask { node in node.index(of: group).map { node.groups[$0].sharedProbes } ?? [] }
-  }
+  func health(of group: WireID) -> GroupHealth? { node.ask(group) { $0.health } }
+  func sharedProbes(of group: WireID) -> [String] { node.ask(group) { $0.sharedProbes } ?? [] }
   var linkSilences: [LinkSilence] { ask { $0.linkSilences } }
   /// Returns when a peer's agent was last heard, or nil if it never was.
   func lastHeard(_ peer: String) -> Instant? {
