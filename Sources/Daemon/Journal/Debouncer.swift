@@ -14,11 +14,11 @@ package final class Debouncer: Sendable {
     isDue = .makeBoxSendingValue(false, eventLoop: eventLoop)
   }
 
-  /// Has the work done after the delay, unless that is due already.
-  package func schedule(_ work: @escaping @Sendable () -> Void) {
+  /// Has the work done after the delay, or after `longer` if that is more, unless that is due already.
+  package func schedule(atLeast longer: TimeAmount = .zero, _ work: @escaping @Sendable () -> Void) {
     guard !isDue.value else { return }
     isDue.value = true
-    eventLoop.scheduleTask(in: delay) { [isDue] in
+    eventLoop.scheduleTask(in: max(delay, longer)) { [isDue] in
       isDue.value = false
       work()
     }

@@ -26,9 +26,9 @@ package final class StateStore: Sendable {
   /// Many terms change together when many groups move; they are written once.
   private let debouncer: Debouncer
   private static let delay: TimeAmount = .milliseconds(50)
-  /// Delays writes further with very many groups, which move in batches faster than their large file can be written.
-  private let slowDebouncer: Debouncer
-  private static let manyGroups = 1000
+  /// Delays a write by a millisecond for each group, since encoding a large file would compete with their move.
+  private let moveDebouncer: Debouncer
+  private static let longestDelay: TimeAmount = .seconds(2)
   /// Repeats a failed write, since a full disk may have room again later.
   private let retry: Debouncer
   static let retryDelay: TimeAmount = .seconds(5)
@@ -42,7 +42,7 @@ package final class StateStore: Sendable {
       eventLoop: eventLoop
     )
     debouncer = Debouncer(Self.delay, on: eventLoop)
-    slowDebouncer = Debouncer(.seconds(2), on: eventLoop)
+    moveDebouncer = Debouncer(Self.delay, on: eventLoop)
     retry = Debouncer(Self.retryDelay, on: eventLoop)
   }
 
@@ -189,9 +189,10 @@ package final class StateStore: Sendable {
       state.value.isChanged = true
       switch moment {
       case .now: writeIfChanged()
-      case .afterMoves where state.value.groups.count > Self.manyGroups:
-        slowDebouncer.schedule { [self] in writeIfChanged() }
-      case .soon, .afterMoves: debouncer.schedule { [self] in writeIfChanged() }
+      case .soon: debouncer.schedule { [self] in writeIfChanged() }
+      case .afterMoves:
+        let delay: TimeAmount = min(.milliseconds(Int64(state.value.groups.count)), Self.longestDelay)
+        moveDebouncer.schedule(atLeast: delay) { [self] in writeIfChanged() }
       }
     }
   }
