@@ -1,6 +1,6 @@
 // What is small stays small, agent and guardian alike: most of the code that ran at start, from the YAML reader to the
-// socket set-up, never runs again, and need not count as resident. The kernel brings back what is used, from its cache, a
-// page at a time.
+// socket set-up, never runs again, and need not count as resident. The kernel brings back what is used, from its cache,
+// together with the neighbouring pages.
 
 import CLinux
 import Glibc

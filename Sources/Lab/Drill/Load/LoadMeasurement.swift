@@ -141,10 +141,35 @@ package struct LoadMeasurement: Sendable {
       throw cluster.failure("bring about", situation.rawValue, "the master lost connections, and has \(held)")
     }
     let texts: [String] = shares.map(ResourceUse.hundredths)
-    return contender.finding(
-      in: situation,
-      "master \(texts[0]) %, backup \(texts[1]) % of a core with \(size)",
-      figures: ["masterPercent": shares[0], "backupPercent": shares[1], "connections": Double(size)]
-    )
+    var text: String = "master \(texts[0]) %, backup \(texts[1]) % of a core with \(size)"
+    var figures: [String: Double] = [
+      "masterPercent": shares[0], "backupPercent": shares[1], "connections": Double(size),
+    ]
+    if contender.agent.resetsConnections {
+      let age: Duration = try listAge(in: cluster, of: contender)
+      text += ", listed within \(age.readable)"
+      figures["listAgeMilliseconds"] = age.milliseconds
+    }
+    withExtendedLifetime(single) {}
+    return contender.finding(in: situation, text, figures: figures)
+  }
+
+  /// Returns the longest time until the backup knew of a new connection. All but the first have just missed a listing.
+  private func listAge<Plan>(in cluster: Cluster<Plan>, of contender: LoadContender) throws(DrillError) -> Duration {
+    var connections: [Connection] = []
+    defer { withExtendedLifetime(connections) {} }
+    var longest: Duration = .zero
+    for _ in 0..<3 {
+      let known: Int = contender.agent.listedConnections(on: cluster.beta)
+      let began: Instant = MonotonicClock.now
+      connections.append(
+        try Connection(from: cluster.lab.clientNamespace, to: Lab.virtualAddress, servedIn: cluster.alpha.namespace)
+      )
+      try cluster.require("the backup to know a new connection") {
+        contender.agent.listedConnections(on: cluster.beta) > known
+      }
+      longest = max(longest, MonotonicClock.now - began)
+    }
+    return longest
   }
 }

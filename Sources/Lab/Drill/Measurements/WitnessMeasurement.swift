@@ -58,13 +58,15 @@ package struct WitnessMeasurement: Sendable {
     // Announcements go on for some seconds.
     MonotonicClock.sleep(for: .seconds(8))
     let (share, memory) = ResourceUse.measure(process.family, for: duration)
+    let own = Double(process.family.reduce(0) { $0 + ProcessTable.memory(of: $1.pid).anonymous }) / 1_024
     let (mostShare, mostMemory) = clusters == 1 ? (0.2, 10.0) : (1.0, 20.0)
     return Finding(
       subject: "a witness in \(clusters) cluster\(clusters == 1 ? "" : "s")",
-      measured: "\(ResourceUse.hundredths(share)) % of a core, \(ResourceUse.hundredths(memory)) MiB resident",
+      measured: "\(ResourceUse.hundredths(share)) % of a core, \(ResourceUse.hundredths(memory)) MiB resident, "
+        + "\(ResourceUse.hundredths(own)) MiB of it its own",
       budget: "≤ \(mostShare) %, ≤ \(Int(mostMemory)) MiB",
       passed: share <= mostShare && memory <= mostMemory,
-      figures: ["processorPercent": share, "residentMiB": memory]
+      figures: ["processorPercent": share, "residentMiB": memory, "anonymousMiB": own]
     )
   }
 
