@@ -59,6 +59,24 @@ struct KernelTests {
     }
   }
 
+  @Test("A wait for the jobs ends at its limit, or when they are done")
+  func awaitsJobs() throws {
+    let kernel = try Self.kernelOfItsOwn()
+    let mayEnd = NIOLockedValueBox(false)
+    let hasEnded = NIOLockedValueBox(false)
+    kernel.perform {
+      for _ in 0..<6_000 where !mayEnd.withLockedValue({ $0 }) { usleep(10_000) }
+      hasEnded.withLockedValue { $0 = true }
+    }
+    kernel.awaitJobs(until: BootClock.now + .milliseconds(1))
+    let atTheLimit = hasEnded.withLockedValue { $0 }
+    #expect(!atTheLimit)
+    mayEnd.withLockedValue { $0 = true }
+    kernel.awaitJobs(until: BootClock.now + .seconds(60))
+    let afterTheWait = hasEnded.withLockedValue { $0 }
+    #expect(afterTheWait)
+  }
+
   // MARK: Means
 
   private func change(_ kernel: Kernel, present: Bool) -> String? {

@@ -60,6 +60,26 @@ extension KernelTests {
       #expect(try !stage.resolves(virtual.address), "and yet makes nobody believe that it has the address")
     }
 
+    @Test(arguments: GateStage.virtualAddresses)
+    func clientsAreRefusedAlsoWhileItIsClosed(virtual: VirtualAddress) throws {
+      let talk = try talk(to: virtual.address)
+      #expect(talk.passes(), "the client learns the MAC address")
+      try stage.gate.install(both)
+      let filter = try stage.pair.host.run { try ResetFilter(cluster: "lab", .refusing) }
+      try filter.hold([virtual.address], for: GateStage.long)
+      let socket = try stage.pair.peer.run {
+        try TestSocket.open(SOCK_STREAM, bound: nil, like: virtual.address).release()
+      }
+      defer { close(socket) }
+      try TestSocket.connect(socket, to: virtual.address, port: 9)
+      var watch = pollfd(fd: socket, events: Int16(POLLOUT), revents: 0)
+      _ = Glibc.poll(&watch, 1, 10_000)
+      var code: Int32 = 0
+      var length = socklen_t(MemoryLayout<Int32>.size)
+      _ = getsockopt(socket, SOL_SOCKET, SO_ERROR, &code, &length)
+      #expect(code == ECONNREFUSED)
+    }
+
     @Test func otherAddressesOfTheHostNoticeNothing() throws {
       let v4 = try talk(to: GateStage.ownV4)
       let v6 = try talk(to: GateStage.ownV6)

@@ -99,7 +99,7 @@ final class HostEffects {
     case .askLinks(let questions): network.linkChecks.ask(questions, neighbours.conflicts, for: driver)
     case .stopForwarding(let group): drains.forwarder.stop(group)
     case .holdClients(let addresses, let time): holds.hold(addresses, for: time)
-    case .refuseClients(let addresses, let time): refusals.hold(addresses, for: time)
+    case .refuseClients(let addresses, let time): refuseClients(of: addresses, for: time, driver)
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
       obituaries.keep(transport.encode(heartbeat, among: driver.peers), for: heartbeat, to: peer, driver.settings)
@@ -137,6 +137,12 @@ final class HostEffects {
       lease.leave(isClean: network.present.isEmpty)
     }
     return nil
+  }
+
+  private func refuseClients(of addresses: [VirtualAddress], for time: Duration?, _ driver: NodeDriver) {
+    refusals.hold(addresses, for: time)
+    // The gate closes next, and would drop the SYNs that arrive before the refusal is in force.
+    if time != nil { refusals.awaitFilter(interval: driver.settings.interval) }
   }
 
   private func countFrames(on interfaces: Set<String>, andAnywhere: Bool, for driver: NodeDriver) {

@@ -13,9 +13,9 @@
 // something, and its elements expire should the agent die.
 //
 // A second table of the same make, `inet baton.CLUSTER/refusals`, does the opposite for VIPs that this host has released. It comes before
-// conntrack, and so before a firewall and DNAT (Linux 5.11):
+// the gate, which would drop the SYN while the VIP is still here, and so before a firewall and DNAT (Linux 5.11):
 //
-//         type filter hook prerouting priority -440; policy accept;
+//         type filter hook prerouting priority -460; policy accept;
 //         tcp flags & (syn | ack) == syn ip daddr @held4 reject with tcp reset
 //
 // A third, `inet baton.CLUSTER/invalid`, stands while conntrack's windows may be outdated. It applies to all addresses, and has its set only
@@ -52,7 +52,7 @@ package final class ResetFilter: Sendable {
     fileprivate var chain: (name: String, hook: nf_inet_hooks, priority: Int32) {
       switch self {
       case .holding: ("leaving", NF_INET_POST_ROUTING, 200)
-      case .refusing: ("arriving", NF_INET_PRE_ROUTING, -440)
+      case .refusing: ("arriving", NF_INET_PRE_ROUTING, LeaseGateChain.priority - 10)
       case .shielding: ("arriving", NF_INET_PRE_ROUTING, -199)
       }
     }

@@ -14,6 +14,7 @@ final class ClientHolds: HostService {
   private let journal: JournalService
   /// Nil until a group needs it.
   private var filter: ResetFilter?
+  private var waitEnds = Instant(nanoseconds: .min)
 
   init(_ purpose: ResetFilter.Purpose, _ kernel: Kernel, _ journal: JournalService) {
     (self.purpose, self.kernel, self.journal) = (purpose, kernel, journal)
@@ -45,6 +46,16 @@ final class ClientHolds: HostService {
         Self.warn(of: error, purpose, journal)
       }
     }
+  }
+
+  /// Waits until the kernel has the filter. So that heartbeats stay on time, the waits of all groups together take at
+  /// most a tenth of each heartbeat interval, and at most 10 ms.
+  func awaitFilter(interval: Duration) {
+    guard filter != nil else { return }
+    let now: Instant = BootClock.now
+    let longest: Duration = min(interval / 10, .milliseconds(10))
+    if waitEnds + interval < now { waitEnds = now + longest }
+    kernel.awaitJobs(until: waitEnds)
   }
 
   private static func warn(of error: SystemError, _ purpose: ResetFilter.Purpose, _ journal: JournalService) {

@@ -88,6 +88,16 @@ final class Kernel: Sendable {
   /// Runs `work` on the kernel thread, after all jobs submitted earlier.
   func perform(_ work: @escaping @Sendable () -> Void) { submit(.work(work)) }
 
+  /// Blocks the caller until all jobs submitted earlier are done, but not beyond `limit`.
+  func awaitJobs(until limit: Instant) {
+    let isDone = Atomic<Bool>(false)
+    perform { isDone.store(true, ordering: .releasing) }
+    while BootClock.now < limit {
+      if isDone.load(ordering: .acquiring) { return }
+      usleep(100)
+    }
+  }
+
   /// Adds or refreshes addresses if `present`, and removes them otherwise. The completion runs on the kernel thread and
   /// gets the first failure, or nil.
   ///
