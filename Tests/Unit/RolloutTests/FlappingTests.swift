@@ -44,6 +44,29 @@ import Testing
     try cluster.expectInForce(new)
   }
 
+  /// While alpha runs a file with this text, it delays web's moves for a failure that follows the VIP.
+  private func cluster(delayingMovesWith text: String) throws -> FakeCluster {
+    let cluster = try FakeCluster(running: old)
+    cluster["alpha"].alterReport = { [unowned cluster] state in
+      let file = String(decoding: cluster["alpha"].running?.file.bytes ?? [], as: UTF8.self)
+      state.groups["web"]?.hasFollowingFailure = file.contains(text)
+    }
+    return cluster
+  }
+
+  @Test func `a step after which a failure follows the VIP is rolled back`() throws {
+    let cluster = try cluster(delayingMovesWith: ":81")
+    let failure = #expect(throws: RolloutError.self) { try cluster.apply(new) }
+    #expect(failure?.message == "web keeps moving since the reload of alpha")
+    try cluster.expectInForce(old)
+  }
+
+  @Test func `a failure that follows the VIP already can be repaired`() throws {
+    let cluster = try cluster(delayingMovesWith: ":80")
+    try cluster.apply(new)
+    try cluster.expectInForce(new)
+  }
+
   @Test func `only the probes of a changed group are waited for`() throws {
     let (former, changed) = (try ClusterFile(Array(old.utf8)).settings, try ClusterFile(Array(new.utf8)).settings)
     let probe = changed.groups[0].probes[0]

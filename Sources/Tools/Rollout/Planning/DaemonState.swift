@@ -44,6 +44,8 @@ package struct DaemonState: Hashable, Sendable {
     var term: UInt64 = 0
     /// Whether this node's state has changed so recently that the group may still be moving.
     var hasJustChanged = false
+    /// Whether the master fails a probe that has failed on one master after another.
+    var hasFollowingFailure = false
     /// The hooks and probes that fail on this node, as texts.
     var faults: [String] = []
   }
@@ -121,6 +123,7 @@ extension DaemonState {
         priorities: Dictionary(group.nodes.map { ($0.node, $0.priority) }) { first, _ in first },
         term: group.term,
         hasJustChanged: report.time + .seconds(-30) < group.since,
+        hasFollowingFailure: (group.failurePatterns ?? []).contains(where: { $0.clearsAt == nil }),
         faults: group.faults
       )
       for virtual in group.virtualAddresses { addresses[virtual.address] = virtual.interface }

@@ -1,5 +1,5 @@
 // A hook or probe that fails only on the master passes every check of a step, and then moves its group back and forth. Such
-// a group shows in its term.
+// a group shows in its term, or its daemons report a failure that follows the VIP and delay the further moves.
 
 import Health
 import Settings
@@ -12,7 +12,9 @@ struct MoveWatch {
     var term: UInt64?
     var moves: UInt64 = 0
     var lastMove: Duration = .zero
+    var hasFollowingFailure = false
 
+    var isFlapping: Bool { moves >= MoveWatch.limit || hasFollowingFailure }
     var reaction: Duration { min(need + MoveWatch.margin, MoveWatch.longestReaction) }
   }
 
@@ -43,6 +45,9 @@ struct MoveWatch {
       guard let term = daemons.values.compactMap({ $0.groups[name]?.term }).max() else { continue }
       if let last = count.term, term > last { (count.moves, count.lastMove) = (count.moves + term - last, time) }
       count.term = max(term, count.term ?? 0)
+      if daemons.values.contains(where: { $0.groups[name]?.hasFollowingFailure == true }) {
+        count.hasFollowingFailure = true
+      }
       counts[name] = count
     }
   }
@@ -51,10 +56,10 @@ struct MoveWatch {
   func slower(than time: Duration) -> [String: Duration] { counts.mapValues(\.need).filter { $0.value > time } }
 
   /// The groups that keep moving.
-  var flapping: Set<String> { Set(counts.filter { $0.value.moves >= Self.limit }.keys) }
+  var flapping: Set<String> { Set(counts.filter { $0.value.isFlapping }.keys) }
 
   /// Whether all other groups have come to rest. Each move lengthens the wait, since damping may delay the next one.
   func isOver(at time: Duration) -> Bool {
-    counts.values.allSatisfy { $0.moves >= Self.limit || time >= $0.lastMove + $0.reaction * (Int($0.moves) + 1) }
+    counts.values.allSatisfy { $0.isFlapping || time >= $0.lastMove + $0.reaction * (Int($0.moves) + 1) }
   }
 }

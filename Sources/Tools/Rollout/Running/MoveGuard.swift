@@ -13,11 +13,11 @@ struct MoveGuard {
 
   private static let pause: Duration = .milliseconds(250)
 
-  /// Watches the groups once before the first step, if one has just moved.
+  /// Watches the groups once before the first step, if one has just moved or is waiting to.
   init(_ runner: StepRunner, steps: [Step]) throws(RolloutError) {
     self.runner = runner
     let groups: [(key: String, value: DaemonState.Group)] = runner.before.running.flatMap { $0.daemon?.groups ?? [:] }
-    let restless = Set<String>(groups.filter(\.value.hasJustChanged).map(\.key))
+    let restless = Set<String>(groups.filter { $0.value.hasJustChanged || $0.value.hasFollowingFailure }.map(\.key))
     guard !restless.isEmpty, let step = steps.first(where: isWatched),
       let settings = (runner.before.inForce[step.node] ?? step.file)?.settings
     else { return }
