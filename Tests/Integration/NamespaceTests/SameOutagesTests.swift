@@ -93,21 +93,25 @@ struct SameOutagesTests {
     }
   }
 
-  @Test("A standby that restarts learns of an outage that goes on")
-  func ongoing() throws {
+  @Test("A standby that restarts learns of an outage or an uncertain time that goes on", arguments: [false, true])
+  func ongoing(isShared: Bool) throws {
     try Cluster.inLab { pair in
       var plan = DaemonPlan()
       let broken = pair.alpha.directory + "/broken"
-      plan.probes =
-        "{ app: { exec: [/usr/bin/test, '!', -e, \(broken)], user: root, interval: 500ms, fall: 1, rise: 1 } }"
       for host in pair.hosts {
+        let file = isShared ? broken : host.directory + "/broken"
+        plan.probes =
+          "{ app: { exec: [/usr/bin/test, '!', -e, \(file)], user: root, interval: 500ms, fall: 1, rise: 1 } }"
         try pair.write(plan, on: host)
         try pair.start(on: host)
       }
       try pair.waitUntilSettled(master: pair.alpha)
       _ = try pair.baton(pair.beta, "maintenance", "on")
       try Files.write("", to: broken)
-      let knows = { pair.events(of: pair.beta, since: 0).has("outage", ["origin": "software"]) }
+      func knows() -> Bool {
+        let events = pair.events(of: pair.beta, since: 0)
+        return isShared ? events.has("uncertain", ["node": "alpha"]) : events.has("outage", ["origin": "software"])
+      }
       try pair.wait(for: "beta to be told") { knows() }
       // Until the notice is no longer repeated.
       try pair.exchange(10)
