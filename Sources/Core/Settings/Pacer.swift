@@ -34,6 +34,9 @@ package struct Pacer: Hashable, Codable, Sendable {
     return groups.count > mostAtOnce || voted > burst ? groups.map(move.price).reduce(batch - burst, +) : .zero
   }
 
+  /// How long one turn may need to take over this many groups.
+  static func takeoverTime(of groups: Int) -> Duration { Move.takeover.price(.available) * min(groups, mostAtOnce) }
+
   /// When one more group may move.
   package mutating func reserve(_ move: Move, _ safety: Safety, at now: Instant) -> Instant {
     paidAt = max(paidAt, now - Self.burst) + move.price(safety)

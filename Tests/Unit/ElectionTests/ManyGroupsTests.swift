@@ -55,6 +55,31 @@ struct ManyGroupsTests {
     #expect(isHolding)
   }
 
+  @Test("A standby keeps its lease fresh while it suspects the master of hundreds of groups", arguments: [1, 400])
+  func freshLease(count: Int) throws {
+    var cluster = try SmallCluster(Plan()) { _ in }
+    for host in cluster.hosts.indices {
+      var file = cluster[host].node.settings
+      file.groups = try many(count).groups
+      cluster[host].node = Node(settings: file, bootID: UInt64(host + 100), at: cluster.now)
+      cluster[host].isDown = true
+    }
+    for host in cluster.hosts.indices {
+      cluster[host].isDown = false
+      cluster.tell(host, .start)
+    }
+    cluster.run(for: .seconds(1))
+    try #require(cluster.masters == [0])
+    cluster[0].isDown = true
+    var ends: Set<Instant?> = []
+    for _ in 0..<300 where cluster.masters.isEmpty {
+      if cluster[1].node.sessions[0].isSuspect { ends.insert(cluster[1].node.lease.ends) }
+      cluster.run(for: .milliseconds(1))
+    }
+    #expect(cluster.masters == [1])
+    #expect((ends.count > 2) == (count > 1))
+  }
+
   @Test("Of a thousand groups that need votes a hundred move at once, and the others a few at a time")
   func pacing() throws {
     var pacer = Pacer()
