@@ -44,6 +44,13 @@ extension Group {
   private mutating func reviewAnnouncements(_ former: Mastership.Holding, _ pass: inout Pass) {
     var holding: Mastership.Holding = former
     let isAnnounced: Bool = settings.supports(.announce)
+    // This node may be the one that is cut off, and without ride-through it resets every client that it draws away.
+    if pass.now >= holding.announcements.next, !holding.announcements.isFirst, isAnnounced,
+      settings.rideThrough == .zero, state.mastership?.isUnwitnessed == true,
+      holding.reminders.askPeers(settings, &peers, &pass) == .pending
+    {
+      return state.enter(.holding(holding))
+    }
     let isDue: Bool =
       holding.announcements.takeDue(at: pass.now)
       || isAnnounced && holding.reminders.review(settings, &peers, &pass) == .over

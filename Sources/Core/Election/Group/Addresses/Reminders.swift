@@ -25,8 +25,13 @@ struct Reminders: Hashable, Codable, Sendable {
     if pass.wait(for: .announcement, until: last + max((last - silence) / 10, .seconds(1))) == .pending {
       return .pending
     }
-    // The peers are asked first: if the network has just healed, another master can answer before this node draws its
-    // clients away.
+    return askPeers(settings, &peers, &pass)
+  }
+
+  /// Returns `.over` once the silent peers have had time to answer. If the network has just healed, another master is
+  /// then heard before this node draws its clients away.
+  mutating func askPeers(_ settings: GroupSettings, _ peers: inout PeerTable, _ pass: inout Pass) -> Wait {
+    guard askedAt != nil || peers.latestSilence(in: settings, pass.context) != nil else { return .over }
     let asked: Instant = askedAt ?? pass.now
     if askedAt == nil {
       (askedAt, peers.request.isDue) = (asked, true)
