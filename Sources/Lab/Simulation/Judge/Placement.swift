@@ -83,8 +83,24 @@ struct Placement {
   private func reset(_ symptom: Finding.Symptom, on host: Int) -> Finding? {
     // A service that crashes has closed its connections itself.
     let crash: Int64? = history.incidents.first { $0.host == host && $0.kind == .crash && group.index == 0 }?.began
-    return group.resets.first { $0.host == host && $0.time < min(horizon, crash ?? .max) }.map {
+    let end: Int64 = min(horizon, crash ?? .max)
+    return group.resets.first { $0.host == host && $0.time < end && !wasUnavoidable(at: $0.time, on: host) }.map {
       Finding(symptom, "a connection to \(group.name) on \(Plan.names[host]) is reset at \($0.time.inSeconds)")
+    }
+  }
+
+  /// The time from a node's last question to its announcement.
+  private static let blindSpot: Duration = .milliseconds(10)
+
+  /// Whether a standby drew the clients before it could know that its cut had healed. Until then it cannot tell the cut
+  /// from a dead master, so it must announce, and only ride-through holds its resets.
+  private func wasUnavoidable(at time: Int64, on host: Int) -> Bool {
+    guard group.printed.settings.rideThrough == .zero else { return false }
+    return history.incidents.contains { cut in
+      guard cut.kind == .cut, cut.host != host, let end = cut.ended,
+        (end...end + Self.blindSpot.nanoseconds).contains(time)
+      else { return false }
+      return group.moments.contains { $0.time == time && $0.moment.server == cut.host }
     }
   }
 
