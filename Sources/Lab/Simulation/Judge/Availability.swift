@@ -67,9 +67,12 @@ struct Availability {
         .filter { $0.overlaps(period) }.map { $0.clamped(to: period) }
       let waits: [Duration] = chances.map { chance in
         let ready: Int64 = readyAt(host, asOf: chance.lowerBound, isHealthNeeded: isHealthNeeded)
-        return min(.nanoseconds(max(ready - chance.lowerBound, 0)), chance.length)
+        return .nanoseconds(max(ready - chance.lowerBound, 0))
       }
-      let excess: Duration = chances.map(\.length).reduce(.zero, +) - (waits.max() ?? .zero) - bound
+      // What a further fault leaves of the wait is kept for the next return.
+      let waited: Duration = zip(waits, chances).map { min($0, $1.length) }.reduce(.zero, +)
+      let granted: Duration = min(waited, waits.max() ?? .zero)
+      let excess: Duration = chances.map(\.length).reduce(.zero, +) - granted - bound
       guard excess > .zero, let first = chances.first, let last = chances.last else { return nil }
       let isEndless: Bool = period.upperBound == world.now && group.isNeglected(until: world.now)
       return (isEndless ? Extent.forever : excess, "from \(first.lowerBound.inSeconds) to \(last.upperBound.inSeconds)")
