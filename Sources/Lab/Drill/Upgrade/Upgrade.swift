@@ -115,7 +115,7 @@ package struct Upgrade: Sendable {
     let (forth, back) = (try steps.goForth(), try steps.goBack())
     let (client, answers) = try cluster.finish()
     let machine = try processors.stop()
-    return [(old, new, forth), (new, old, back)].map { from, to, steps in
+    let results: [UpgradeResult] = [(old, new, forth), (new, old, back)].map { from, to, steps in
       let measurements = steps.map { step in
         var measurement = Measurement(
           client: client.within(step.span),
@@ -136,6 +136,12 @@ package struct Upgrade: Sendable {
         baseline: baseline
       )
     }
+    if let failed = results.first(where: \.hasFailed) {
+      let outages: [String] = failed.steps.map { $0.outage.readable }
+      narrate("the outage of each step to \(failed.to): \(outages.joined(separator: ", "))")
+      for log in cluster.logTails(lines: 100) { narrate(log) }
+    }
+    return results
   }
 }
 

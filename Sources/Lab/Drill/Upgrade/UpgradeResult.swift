@@ -38,7 +38,7 @@ package struct UpgradeResult: Sendable {
   private var excess: Duration { outage - (baseline ?? .zero) }
 
   /// Whether no other run can make up for it: two hosts answered, a step failed, or the outage was no handover's.
-  private var hasFailed: Bool {
+  var hasFailed: Bool {
     if case .missed = Budget(worst: Self.longestHandover).verdict(on: steps) { true } else { false }
   }
 
