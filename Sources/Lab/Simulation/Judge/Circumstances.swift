@@ -58,7 +58,7 @@ extension Incident {
       .restartingHook: world.restartTime > .zero,
       .slowRestart: world.restartTime * 2 > .seconds(15),
       .lateListener: world.hosts[host].hooks == .launching(world.restartTime),
-      .backupHook: (plan.hasHooks || plan.hasFinalHooks) && plan.hasMasterHook,
+      .backupHook: (plan.hasHooks || plan.hasFinalHooks) && (plan.hasMasterHook || world.restartTime > .zero),
       .whenFinal: plan.hasFinalHooks,
       .handoverOnly: !plan.manual.isEmpty,
     ]
