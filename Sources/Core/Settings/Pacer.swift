@@ -35,7 +35,9 @@ package struct Pacer: Hashable, Codable, Sendable {
   }
 
   /// How long one turn may need to take over this many groups.
-  static func takeoverTime(of groups: Int) -> Duration { Move.takeover.price(.available) * min(groups, mostAtOnce) }
+  package static func takeoverTime(of groups: Int) -> Duration {
+    Move.takeover.price(.available) * min(groups, mostAtOnce)
+  }
 
   /// When one more group may move.
   package mutating func reserve(_ move: Move, _ safety: Safety, at now: Instant) -> Instant {

@@ -2,6 +2,7 @@
 
 import Base
 import Heartbeats
+import Settings
 
 extension Node {
   mutating func passTime(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
