@@ -50,6 +50,7 @@ import Testing
     cluster["alpha"].alterReport = { [unowned cluster] state in
       let file = String(decoding: cluster["alpha"].running?.file.bytes ?? [], as: UTF8.self)
       state.groups["web"]?.hasFollowingFailure = file.contains(text)
+      state.groups["web"]?.hasJustChanged = true
     }
     return cluster
   }

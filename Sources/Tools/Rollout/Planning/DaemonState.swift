@@ -42,7 +42,7 @@ package struct DaemonState: Hashable, Sendable {
     var priorities: [String: Int] = [:]
     /// Rises by one with every change of master.
     var term: UInt64 = 0
-    /// Whether this node's state has changed so recently that the group may still be moving.
+    /// Whether the group may still be moving: this node's state has just changed, or a failure has followed the VIP.
     var hasJustChanged = false
     /// Whether the master fails a probe that has failed on one master after another.
     var hasFollowingFailure = false
@@ -107,6 +107,7 @@ extension DaemonState {
     }
     for group in report.withStopVerdict.groups {
       let successor: GroupNodeReport? = group.successor(afterStopOf: report.node)
+      let patterns: [FailurePatternReport] = group.failurePatterns ?? []
       groups[group.name] = Group(
         master: group.master,
         isEligible: group.member(report.node)?.eligible,
@@ -122,8 +123,8 @@ extension DaemonState {
         preempts: group.preempt,
         priorities: Dictionary(group.nodes.map { ($0.node, $0.priority) }) { first, _ in first },
         term: group.term,
-        hasJustChanged: report.time + .seconds(-30) < group.since,
-        hasFollowingFailure: (group.failurePatterns ?? []).contains(where: { $0.clearsAt == nil }),
+        hasJustChanged: report.time + .seconds(-30) < group.since || !patterns.isEmpty,
+        hasFollowingFailure: patterns.contains(where: { $0.clearsAt == nil }),
         faults: group.faults
       )
       for virtual in group.virtualAddresses { addresses[virtual.address] = virtual.interface }

@@ -17,7 +17,7 @@ struct MoveGuard {
   init(_ runner: StepRunner, steps: [Step]) throws(RolloutError) {
     self.runner = runner
     let groups: [(key: String, value: DaemonState.Group)] = runner.before.running.flatMap { $0.daemon?.groups ?? [:] }
-    let restless = Set<String>(groups.filter { $0.value.hasJustChanged || $0.value.hasFollowingFailure }.map(\.key))
+    let restless = Set<String>(groups.filter(\.value.hasJustChanged).map(\.key))
     guard !restless.isEmpty, let step = steps.first(where: isWatched),
       let settings = (runner.before.inForce[step.node] ?? step.file)?.settings
     else { return }
