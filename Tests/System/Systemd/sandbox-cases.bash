@@ -32,7 +32,7 @@ has_bgp_route() { [[ $(ip -n "$LAB_ID-client" route show 203.0.113.10) == *"via 
 
 # The client is the router. Only root may read the password, so the agent gets it from the helper.
 speaks_bgp() {
-  local host status
+  local host status since
   cat >"$LAB/bird.conf" <<BIRD
 router id $LAB_CLIENT;
 protocol device {}
@@ -42,6 +42,7 @@ protocol bgp from baton { neighbor 192.0.2.11 as 65001; }
 protocol bgp from baton { neighbor 192.0.2.12 as 65001; }
 BIRD
   ip netns exec "$LAB_ID-client" bird -c "$LAB/bird.conf" -s "$LAB/bird.socket" -P "$LAB/bird.pid"
+  trap 'kill "$(cat "$LAB/bird.pid")"' EXIT
   for host in alpha beta; do
     (umask 077; echo sesame >"$LAB/$host/root/etc/baton/bgp-password")
     configure "$host" "  routed: { virtual-addresses: [203.0.113.10/32 on lo], priority: { alpha: 200, beta: 100 }, bgp: true }" \
@@ -53,9 +54,12 @@ BIRD
   status=$(lab_on alpha cat "/proc/$(lab_on alpha pgrep -u baton-prober -x baton-speaker)/status")
   [[ $status == *$'CapPrm:\t0000000000000000'* ]]
   # The speaker runs in the helper's service, and ends with it.
+  since=$EPOCHREALTIME
   lab_on alpha systemctl restart baton-helper
+  within 10 lab_on alpha journalctl --unit batond --since "@$since" --grep "BGP session .* is established"
+  # The group may have moved meanwhile, and its failback would wait for 10 s.
+  within 5 lab_on alpha sh -c 'baton is-master routed || baton handover routed --to alpha'
   within 10 has_bgp_route 192.0.2.11
   lab_on alpha systemctl stop batond
   within 5 has_bgp_route 192.0.2.12
-  kill "$(cat "$LAB/bird.pid")"
 }
