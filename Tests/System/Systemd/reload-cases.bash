@@ -72,6 +72,8 @@ witness_shows() {
 is_only_witness() {
   local directory=$LAB/voter/root/etc/baton/witness process host
   lab_host voter 192.0.2.19
+  # The tree forbids packages to stop and start services, which a real host allows.
+  rm -f "$LAB/voter/root/usr/sbin/policy-rc.d"
   lab_boot voter
   if [ -f "$1" ]; then
     install_package "$1" voter
