@@ -20,6 +20,11 @@ struct SweepTests {
     #expect(outcome.findings.isEmpty && outcome.violation == nil)
   }
 
+  @Test func `a long absence is no hiccup, even if the stand-in is interrupted`() throws {
+    let faults = "inflict stall 6s on master; advance 2500ms; inflict stall 1s on master"
+    #expect(try Self.outcome("interval 300ms", faults).findings.isEmpty)
+  }
+
   // A plain command is no inflicted fault, so the judge takes its consequences for Baton's own doing.
   @Test(
     arguments: [

@@ -122,5 +122,5 @@ struct Availability {
 }
 
 extension ClosedRange<Int64> {
-  fileprivate var length: Duration { .nanoseconds(upperBound - lowerBound) }
+  var length: Duration { .nanoseconds(upperBound - lowerBound) }
 }

@@ -58,11 +58,15 @@ struct Placement {
 
   private func areHiccups(_ incidents: [Incident], of host: Int) -> Bool {
     // While no other host could serve either, nobody has a better claim to the group.
-    let absences: [ClosedRange<Int64>] = group.stretches(until: world.now) {
+    let chances: [ClosedRange<Int64>] = group.stretches(until: world.now) {
       !$0.up.contains(host) && !$0.candidates.isEmpty
     }
-    return incidents.allSatisfy(\.kind.isHiccup)
-      && absences.allSatisfy { $0.upperBound - $0.lowerBound < GroupSettings.defaultRideThrough.nanoseconds }
+    // Within one absence the times add up, since a hiccup of the stand-in does not restart the ride-through.
+    let absences: [ClosedRange<Int64>] = group.stretches(until: world.now) { !$0.up.contains(host) }
+    let times: [Duration] = absences.map { absence in
+      chances.filter { absence.contains($0.lowerBound) }.map(\.length).reduce(.zero, +)
+    }
+    return incidents.allSatisfy(\.kind.isHiccup) && times.allSatisfy { $0 < GroupSettings.defaultRideThrough }
   }
 
   private var needlessMove: Finding? {
