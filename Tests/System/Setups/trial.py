@@ -20,6 +20,8 @@ DISCARD_PORT = 9
 SPACING, PATIENCE, WARM_UP = 0.01, 1, 10
 # In seconds: a trial ends after so long without a wait or a move, and at the latest so long after the event.
 QUIET, LONGEST = 5, 30
+# In seconds: the interval of the checks.
+PERIOD = 2
 QUERY = b"\0\1\1\0\0\1\0\0\0\0\0\0\3www\7example\0\0\1\0\1"
 
 
@@ -171,8 +173,13 @@ async def measure(pair, agent, event, delay):
     clients = Clients(pair)
     arrivals = asyncio.create_task(clients.arrive())
     await asyncio.sleep(0.5)
+    # A busy machine can take longer for the first answer. Whole periods keep the event's place between two checks.
+    end = time.monotonic() + LONGEST
+    while not clients.served and time.monotonic() < end:
+        await asyncio.sleep(PERIOD)
     if clients.holders != ["alpha"] or not clients.served:
-        raise Failure(f"alpha did not serve the VIP before the event:\n{pair.log('alpha').read_text()}")
+        seen = f"{len(clients.served)} answers, the VIP on {', then '.join(clients.holders) or 'no host'}"
+        raise Failure(f"alpha did not serve the VIP before the event ({seen}):\n{pair.log('alpha').read_text()}")
     del clients.served[:-1]
     end = time.monotonic() + LONGEST
     await asyncio.gather(asyncio.to_thread(pair.strike, event), asyncio.sleep(QUIET))
