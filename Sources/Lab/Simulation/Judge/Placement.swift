@@ -2,6 +2,8 @@
 // break no connection. Place kept: after a hiccup the group is where it was, with its connections.
 
 import Base
+import ConfigFile
+import Health
 import Settings
 
 /// Judges whether a group stayed where it was.
@@ -44,7 +46,22 @@ struct Placement {
       // A move takes the load along.
       guard incident.kind.load == nil else { return false }
       // Faults of the service hit the first group's.
-      return group.index == 0 && (incident.order == nil || world.plan.whenAllFail == .drop || movedWhileAlone(incident))
+      guard group.index == 0 else { return false }
+      return incident.order == nil || world.plan.whenAllFail == .drop || movedWhileAlone(incident)
+        || movedToRecoveredHost(incident)
+    }
+  }
+
+  /// Whether a shared failure has moved the group to a host that recovered a whole `rise` earlier.
+  private func movedToRecoveredHost(_ incident: Incident) -> Bool {
+    guard let probe = group.printed.probes.first?.specification, let end = incident.ended else { return false }
+    let rise: Duration = probe.interval * probe.rise
+    return history.incidents.contains { other in
+      guard other.infliction == incident.infliction, let recovery = other.ended, recovery > incident.began,
+        end - recovery > rise.nanoseconds
+      else { return false }
+      let alone: ClosedRange<Int64> = recovery...end
+      return group.moves.contains { $0.from == incident.host && $0.to == other.host && alone.contains($0.time) }
     }
   }
 
