@@ -81,8 +81,10 @@ struct Truthfulness {
     return group.outages.compactMap { began, host, outage in
       let (start, end): (Int64, Int64) = (max(began, history.began), began + (outage.length ?? .zero).nanoseconds)
       guard end >= history.began else { return nil }
+      let restarts: [ClosedRange<Int64>] = group.stretches(until: world.now) { $0.restarting.contains(host) }
+      let outlastsRestart: Bool = restarts.contains { (start...end).contains($0.upperBound) }
       let isOfService: Bool =
-        outage.cause.text.hasPrefix("probe ")
+        outage.cause.text.hasPrefix("probe ") || outlastsRestart
         || history.incidents.contains { $0.kind.failsProbe && $0.host == host && (start...end).contains($0.began) }
       let detection: Duration = world.timing.detectionTime() + world.checks.wire.patience(in: start...end, world)
       let slack: Int64 = (detection + (isOfService ? attempt : .zero)).nanoseconds
