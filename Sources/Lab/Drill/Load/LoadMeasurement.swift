@@ -155,7 +155,7 @@ package struct LoadMeasurement: Sendable {
   }
 
   /// Returns the longest time until the backup knew of a new connection. All but the first have just missed a listing.
-  private func listAge<Plan>(in cluster: Cluster<Plan>, of contender: LoadContender) throws(DrillError) -> Duration {
+  private func listAge(in cluster: Cluster<LoadSetup>, of contender: LoadContender) throws(DrillError) -> Duration {
     var connections: [Connection] = []
     defer { withExtendedLifetime(connections) {} }
     var longest: Duration = .zero
