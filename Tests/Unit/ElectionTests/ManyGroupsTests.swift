@@ -55,29 +55,19 @@ struct ManyGroupsTests {
     #expect(isHolding)
   }
 
-  @Test("A standby keeps its lease fresh while it suspects the master of hundreds of groups", arguments: [1, 400])
-  func freshLease(count: Int) throws {
-    var cluster = try SmallCluster(Plan()) { _ in }
-    for host in cluster.hosts.indices {
-      var file = cluster[host].node.settings
-      file.groups = try many(count).groups
-      cluster[host].node = Node(settings: file, bootID: UInt64(host + 100), at: cluster.now)
-      cluster[host].isDown = true
+  @Test("Hundreds of groups are taken over in several turns, so that the lease can be renewed in between")
+  func shortTurns() throws {
+    var dice = Dice(seed: 1)
+    var now = Instant(nanoseconds: 1_000_000_000)
+    var node = Node(settings: try many(600), bootID: 7, at: now)
+    _ = node.handle(answers(node.handle(.start, at: now, using: &dice)), at: now, using: &dice)
+    var taken: [Int] = []
+    for _ in 0..<5_000 where taken.reduce(0, +) < 600 {
+      now = max(now, try #require(node.nextDeadline))
+      taken.append(answers(node.handle(.timer, at: now, using: &dice)).count)
     }
-    for host in cluster.hosts.indices {
-      cluster[host].isDown = false
-      cluster.tell(host, .start)
-    }
-    cluster.run(for: .seconds(1))
-    try #require(cluster.masters == [0])
-    cluster[0].isDown = true
-    var ends: Set<Instant?> = []
-    for _ in 0..<300 where cluster.masters.isEmpty {
-      if cluster[1].node.sessions[0].isSuspect { ends.insert(cluster[1].node.lease.ends) }
-      cluster.run(for: .milliseconds(1))
-    }
-    #expect(cluster.masters == [1])
-    #expect((ends.count > 2) == (count > 1))
+    #expect(taken.reduce(0, +) == 600)
+    #expect(taken.allSatisfy { $0 <= Node.mostPerTurn })
   }
 
   @Test("Of a thousand groups that need votes a hundred move at once, and the others a few at a time")

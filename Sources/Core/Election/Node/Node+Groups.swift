@@ -5,6 +5,10 @@ import Heartbeats
 import Settings
 
 extension Node {
+  /// The most groups that one turn evaluates. A turn must be short, since a lease has only 0.75 intervals left when
+  /// the next heartbeat is due.
+  package static let mostPerTurn: Int = 250
+
   package func context(at now: Instant) -> Context {
     var peers = Array(repeating: PeerStatus.none, count: settings.nodes.count)
     var suspects: [Int] = []
@@ -66,7 +70,7 @@ extension Node {
     if let index = index(of: id) { update([index], &turn, change) }
   }
 
-  /// Applies `change` to several groups and evaluates their rules. With thousands of groups, most evaluations are
+  /// Applies `change` to several groups and evaluates their rules. With hundreds of groups, most evaluations are
   /// postponed to later turns, so that heartbeats are sent and read in between.
   mutating func update(
     _ indices: some Sequence<Int>,
@@ -77,7 +81,7 @@ extension Node {
     for (count, index) in indices.enumerated() {
       groups[index].withPass(context, &turn.outbox) { group, pass in
         change(&group, &pass)
-        if count < Pacer.mostAtOnce { group.evaluate(&pass) } else { group.postpone(&pass) }
+        if count < Self.mostPerTurn { group.evaluate(&pass) } else { group.postpone(&pass) }
       }
       recount(index, &turn)
       if groups[index].probes.reprieves.awaitsHooks { hooks.waiting.insert(groups[index].id) }

@@ -2,7 +2,6 @@
 
 import Base
 import Heartbeats
-import Settings
 
 extension Node {
   mutating func passTime(_ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
@@ -36,20 +35,11 @@ extension Node {
         watchTraffic(&turn)
         wakeScouts(of: sessions[index].node, &turn)
       }
-      if needsFreshLease(toReplace: sessions[index].node) { repeatSoon(at: turn.now) }
     case .dead(let silence, let challenges):
       let name = settingsIndex.members.names[sessions[index].node]
       turn.outbox.journal(.peerDead(node: name, silence: silence, challenges: challenges))
       noteStatus(of: index, since: before, &turn)
     }
-  }
-
-  /// Whether taking over a peer's groups may last longer than the rest of a lease, which counts from this node's last
-  /// heartbeat.
-  private func needsFreshLease(toReplace node: Int) -> Bool {
-    let rest: Duration = leaseTiming.lease - settings.interval
-    guard Pacer.takeoverTime(of: groups.count) > rest else { return false }
-    return Pacer.takeoverTime(of: groups.indices.count { groups[$0].peers[node].record?.state == .master }) > rest
   }
 
   /// Re-evaluates a few of the groups whose master is the suspect peer, so that they ping their VIPs.

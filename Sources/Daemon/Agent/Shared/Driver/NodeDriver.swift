@@ -141,11 +141,11 @@ final class NodeDriver: HeartbeatReceiver {
     settle()
   }
 
-  /// Passes simultaneous inputs to the node as one batch, or in batches of a thousand so that a heartbeat can be sent
+  /// Passes simultaneous inputs to the node as one batch, or in several so that a heartbeat can be sent
   /// in between.
   func handleTogether(_ inputs: [Input]) {
-    for start in stride(from: 0, to: inputs.count, by: Pacer.mostAtOnce) {
-      turn(Array(inputs[start...].prefix(Pacer.mostAtOnce)))
+    for start in stride(from: 0, to: inputs.count, by: Node.mostPerTurn) {
+      turn(Array(inputs[start...].prefix(Node.mostPerTurn)))
     }
     settle()
   }
