@@ -21,7 +21,7 @@ package struct Pacer: Hashable, Codable, Sendable {
 
   package init() {}
 
-  /// So many groups conclude in one turn. If there are no more, they move at once, too, unless they need votes.
+  /// Up to so many groups move without pacing, unless they need votes.
   package static let mostAtOnce: Int = 1000
   /// Moves for so much are made at once.
   private static let burst: Duration = .milliseconds(100)
@@ -32,11 +32,6 @@ package struct Pacer: Hashable, Codable, Sendable {
   package static func delay(of move: Move, _ groups: [Safety]) -> Duration {
     let voted = move.price(.quorum) * groups.count { $0 == .quorum }
     return groups.count > mostAtOnce || voted > burst ? groups.map(move.price).reduce(batch - burst, +) : .zero
-  }
-
-  /// How long one turn may need to take over this many groups.
-  package static func takeoverTime(of groups: Int) -> Duration {
-    Move.takeover.price(.available) * min(groups, mostAtOnce)
   }
 
   /// When one more group may move.
