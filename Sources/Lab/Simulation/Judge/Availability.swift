@@ -69,7 +69,7 @@ struct Availability {
         let ready: Int64 = readyAt(host, asOf: chance.lowerBound, isHealthNeeded: isHealthNeeded)
         return .nanoseconds(max(ready - chance.lowerBound, 0))
       }
-      // What a further fault leaves of the wait is kept for the next return.
+      // If a further fault cuts the wait short, the rest is kept for the next return.
       let waited: Duration = zip(waits, chances).map { min($0, $1.length) }.reduce(.zero, +)
       let granted: Duration = min(waited, waits.max() ?? .zero)
       let excess: Duration = chances.map(\.length).reduce(.zero, +) - granted - bound
