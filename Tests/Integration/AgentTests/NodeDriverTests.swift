@@ -44,8 +44,8 @@ struct NodeDriverTests {
     for case .send(let heartbeat, _) in stage.host.effects { #expect(heartbeat.flags.contains(.maintenance)) }
   }
 
-  @Test(arguments: [(1_000, false), (1_001, true)])
-  func `the peers hear of a thousand things that happened together before more are looked at`(count: Int, isHeard: Bool)
+  @Test(arguments: [(250, false), (251, true)])
+  func `the peers hear of 250 things that happened together before more are looked at`(count: Int, isHeard: Bool)
     throws
   {
     try #require(stage.becomeMaster())

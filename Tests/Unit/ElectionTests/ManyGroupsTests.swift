@@ -55,21 +55,6 @@ struct ManyGroupsTests {
     #expect(isHolding)
   }
 
-  @Test("Hundreds of groups are taken over in several turns, so that the lease can be renewed in between")
-  func shortTurns() throws {
-    var dice = Dice(seed: 1)
-    var now = Instant(nanoseconds: 1_000_000_000)
-    var node = Node(settings: try many(600), bootID: 7, at: now)
-    _ = node.handle(answers(node.handle(.start, at: now, using: &dice)), at: now, using: &dice)
-    var taken: [Int] = []
-    for _ in 0..<5_000 where taken.reduce(0, +) < 600 {
-      now = max(now, try #require(node.nextDeadline))
-      taken.append(answers(node.handle(.timer, at: now, using: &dice)).count)
-    }
-    #expect(taken.reduce(0, +) == 600)
-    #expect(taken.allSatisfy { $0 <= Node.mostPerTurn })
-  }
-
   @Test("Of a thousand groups that need votes a hundred move at once, and the others a few at a time")
   func pacing() throws {
     var pacer = Pacer()
@@ -83,25 +68,26 @@ struct ManyGroupsTests {
     #expect(pacer.reserve(.takeover, .quorum, at: last) == last)
   }
 
-  @Test(
-    "Past a thousand groups a turn looks at a thousand, and takes over 500",
-    arguments: [(1000, 1000), (1500, 500)]
-  )
-  func turns(count: Int, most: Int) throws {
+  @Test("A turn takes over 250 groups, and past a thousand they are paced", arguments: [(1000, false), (1500, true)])
+  func turns(count: Int, isPaced: Bool) throws {
     var dice = Dice(seed: 1)
     var now = Instant(nanoseconds: 1_000_000_000)
     var node = Node(settings: try many(count), bootID: 7, at: now)
     var answers = self.answers(node.handle(.start, at: now, using: &dice))
     let end = now + node.timing.detectionTime() + node.settings.pacing + .milliseconds(10)
     var batches: [Int] = []
+    var times: [Instant] = []
     for _ in 0..<200 where now < end {
       _ = node.handle(answers, at: now, using: &dice)
       now = min(max(now, node.nextDeadline ?? end), end)
       answers = self.answers(node.handle(.timer, at: now, using: &dice))
-      if !answers.isEmpty, batches.isEmpty { #expect(node.groups.count { $0.publicState != .initial } == 1000) }
+      if !answers.isEmpty, batches.isEmpty { #expect(node.groups.count { $0.publicState != .initial } == 250) }
       if !answers.isEmpty { batches.append(answers.count) }
+      if !answers.isEmpty { times.append(now) }
     }
-    #expect(batches.max() == most)
+    let span = try #require(times.last) - times[0]
+    #expect((span > .milliseconds(150)) == isPaced)
+    #expect(batches.max() == 250)
     #expect(batches.reduce(0, +) == count)
   }
 
