@@ -63,10 +63,11 @@ package struct LocalConnection: Hashable, Sendable {
 extension [LocalConnection] {
   /// The connections that end on this host.
   package var served: ConnectionList {
-    var list: ConnectionList = [:]
+    var flows: [IPAddress: [Flow]] = [:]
     for connection in self where connection.kind != .client {
-      list[connection.address, default: []].insert(connection.flow)
+      flows[connection.address, default: []].append(connection.flow)
     }
-    return list
+    // A set that grows hashes all its elements again, so each is made at its final size.
+    return flows.mapValues(Set.init)
   }
 }
