@@ -14,10 +14,14 @@ final class DefaultRouters {
   private var dueAt: Instant? = Instant(nanoseconds: .min)
 
   private static let spacing: Duration = .seconds(5)
+  /// The kernel lists all routes, so a full BGP table takes seconds. The pause is at least this many times as long.
+  private static let pauseFactor: Int = 50
 
   func start(_ settings: ClusterSettings) {
     configure(settings)
-    if settings.pingsVIP, settings.groups.contains(where: \.isPingable) { take(try? DefaultRouter.all()) }
+    guard settings.pingsVIP, settings.groups.contains(where: \.isPingable) else { return }
+    let began: Instant = BootClock.now
+    take(try? DefaultRouter.all(), askedAt: began)
   }
 
   func configure(_ settings: ClusterSettings) { vips = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address)) }
@@ -30,18 +34,20 @@ final class DefaultRouters {
 
   /// Reads the routes again if that is due, since DHCP or a router advertisement may add one after the start.
   func refresh(on loop: any EventLoop) {
-    guard let due = dueAt, BootClock.now >= due else { return }
+    let began: Instant = BootClock.now
+    guard let due = dueAt, began >= due else { return }
     dueAt = nil
     let bound = NIOLoopBound(self, eventLoop: loop)
     let isStarted: Bool = SideThread.start {
       let found: [DefaultRouter]? = try? DefaultRouter.all()
-      bound.execute { $0.take(found) }
+      bound.execute { $0.take(found, askedAt: began) }
     }
-    if !isStarted { take(nil) }
+    if !isStarted { take(nil, askedAt: began) }
   }
 
-  private func take(_ found: [DefaultRouter]?) {
+  private func take(_ found: [DefaultRouter]?, askedAt: Instant) {
     routers = found ?? routers
-    dueAt = BootClock.now + Self.spacing
+    let now: Instant = BootClock.now
+    dueAt = now + max(Self.spacing, (now - askedAt) * Self.pauseFactor)
   }
 }
