@@ -10,18 +10,12 @@ import System
 final class DefaultRouters {
   private var routers: [DefaultRouter] = []
   private var vips: Set<IPAddress> = []
-  /// When the routes may be read again; nil while they are being read.
-  private var dueAt: Instant? = Instant(nanoseconds: .min)
+  private var pace: ReviewPace = .routes
+  private var isReading: Bool = false
 
-  private static let spacing: Duration = .seconds(5)
-  /// The kernel lists all routes, so a full BGP table takes seconds. The pause is at least this many times as long.
-  private static let pauseFactor: Int = 50
-
-  func start(_ settings: ClusterSettings) {
+  func start(_ settings: ClusterSettings, on loop: any EventLoop) {
     configure(settings)
-    guard settings.pingsVIP, settings.groups.contains(where: \.isPingable) else { return }
-    let began: Instant = BootClock.now
-    take(try? DefaultRouter.all(), askedAt: began)
+    if settings.pingsVIP, settings.groups.contains(where: \.isPingable) { refresh(on: loop) }
   }
 
   func configure(_ settings: ClusterSettings) { vips = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address)) }
@@ -35,8 +29,8 @@ final class DefaultRouters {
   /// Reads the routes again if that is due, since DHCP or a router advertisement may add one after the start.
   func refresh(on loop: any EventLoop) {
     let began: Instant = BootClock.now
-    guard let due = dueAt, began >= due else { return }
-    dueAt = nil
+    guard !isReading, pace.isDue(at: began) else { return }
+    isReading = true
     let bound = NIOLoopBound(self, eventLoop: loop)
     let isStarted: Bool = SideThread.start {
       let found: [DefaultRouter]? = try? DefaultRouter.all()
@@ -47,7 +41,7 @@ final class DefaultRouters {
 
   private func take(_ found: [DefaultRouter]?, askedAt: Instant) {
     routers = found ?? routers
-    let now: Instant = BootClock.now
-    dueAt = now + max(Self.spacing, (now - askedAt) * Self.pauseFactor)
+    isReading = false
+    pace.reviewed(from: askedAt, to: BootClock.now)
   }
 }

@@ -46,7 +46,7 @@ final class VIPPinger: HostService {
 
   func start(on host: OpenedHost, for driver: NodeDriver) {
     (exchange, targets) = (Self.exchange(driver.settings), SurveyTargets(driver.settings))
-    routers.start(driver.settings)
+    routers.start(driver.settings, on: driver.eventLoop)
     take(Self.ports(host.links, host.addresses), down: Self.down(host.links), driver.settings)
   }
 

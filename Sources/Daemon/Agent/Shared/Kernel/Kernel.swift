@@ -34,7 +34,7 @@ final class Kernel: Sendable {
 
   private struct KnownServices: Sendable {
     var groups: [GroupServices] = []
-    var pace = ReviewPace()
+    var pace: ReviewPace = .services
     /// Whether the agent is shutting down, so that no IPVS service may be installed any more.
     var isOver = false
   }
