@@ -10,11 +10,14 @@ package enum ListingPace {
   private static let thriftyFactor: Int = 50
   /// Even on a slow host, they take no more than 10 %.
   private static let leastFactor: Int = 10
+  /// A listing may only have seemed slow because the host stalled.
+  private static let longestPause: Duration = .seconds(30)
 
   /// Returns the time from the start of a listing that took `cost` to the start of the next one.
   package static func period(after cost: Duration, sockets: @autoclosure () -> Int) -> Duration {
     guard cost * thriftyFactor > shortestPeriod else { return shortestPeriod }
     let allowedAge: Duration = .seconds(sockets()) / socketsPerSecond
-    return max(shortestPeriod, cost * leastFactor, min(cost * thriftyFactor, allowedAge))
+    let least: Duration = min(cost * leastFactor, cost + longestPause)
+    return max(shortestPeriod, least, min(cost * thriftyFactor, allowedAge))
   }
 }

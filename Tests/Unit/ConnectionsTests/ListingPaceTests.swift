@@ -6,7 +6,7 @@ import Testing
 
 struct ListingPaceTests {
   @Test(arguments: [
-    (10_000, 1, 1_000), (10_000, 100, 1_000), (10_000, 300, 3_000),
+    (10_000, 1, 1_000), (10_000, 100, 1_000), (10_000, 300, 3_000), (10_000, 60_000, 90_000),
     (100_000, 10, 1_000), (100_000, 80, 4_000), (100_000, 500, 10_000),
   ])
   func thePeriodFollowsTheCostWithinTheAllowedAge(sockets: Int, cost: Int, period: Int) {
