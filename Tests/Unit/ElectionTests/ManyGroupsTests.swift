@@ -75,20 +75,19 @@ struct ManyGroupsTests {
     var node = Node(settings: try many(count), bootID: 7, at: now)
     var answers = self.answers(node.handle(.start, at: now, using: &dice))
     let end = now + node.timing.detectionTime() + node.settings.pacing + .milliseconds(10)
-    var batches: [Int] = []
-    var times: [Instant] = []
+    var batches: [(size: Int, time: Instant)] = []
     for _ in 0..<200 where now < end {
       _ = node.handle(answers, at: now, using: &dice)
       now = min(max(now, node.nextDeadline ?? end), end)
       answers = self.answers(node.handle(.timer, at: now, using: &dice))
-      if !answers.isEmpty, batches.isEmpty { #expect(node.groups.count { $0.publicState != .initial } == 250) }
-      if !answers.isEmpty { batches.append(answers.count) }
-      if !answers.isEmpty { times.append(now) }
+      guard !answers.isEmpty else { continue }
+      if batches.isEmpty { #expect(node.groups.count { $0.publicState != .initial } == 250) }
+      batches.append((answers.count, now))
     }
-    let span = try #require(times.last) - times[0]
+    let span = try #require(batches.last).time - batches[0].time
     #expect((span > .milliseconds(150)) == isPaced)
-    #expect(batches.max() == 250)
-    #expect(batches.reduce(0, +) == count)
+    #expect(batches.map(\.size).max() == 250)
+    #expect(batches.map(\.size).reduce(0, +) == count)
   }
 
   private func many(_ count: Int) throws -> ClusterSettings {
