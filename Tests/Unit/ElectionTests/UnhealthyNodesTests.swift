@@ -59,12 +59,40 @@ import Testing
   @Test func `a hook also excuses what a peer finds of the service, for a time`() throws {
     var cluster = try pair { $0.probes[0].peers = .either }
     cluster.tell(0, .hookProgress(group: SmallCluster.group, .began))
-    for _ in 0..<2 {
-      cluster.tell(1, .probe(group: SmallCluster.group, name: "http", of: "a", result: ProbeResult(outcome: .refused)))
-    }
+    cluster.probeFirstNodeRemotely(.refused)
     cluster.run(for: .milliseconds(14_900))
     #expect(cluster.masters == [0])
     cluster.run(for: .milliseconds(200))
     #expect(cluster.masters == [1])
+  }
+
+  @Test(arguments: [false, true])
+  func `a failure that only a peer has seen moves the group unless the successor shares it`(isShared: Bool) throws {
+    var cluster = try pair { $0.probes[0].peers = .either }
+    if isShared { cluster[1].services["http"] = .wrongStatus(503) }
+    cluster.probeFirstNodeRemotely(.wrongStatus(503))
+    cluster.run(for: .milliseconds(100))
+    #expect(cluster.masters == [isShared ? 0 : 1])
+  }
+
+  @Test(arguments: [ProbeOutcome.passed(.zero), .refused])
+  func `the service of a dead peer fills no log`(outcome: ProbeOutcome) throws {
+    var cluster = try pair { $0.probes[0].peers = .both }
+    cluster[0].isDown = true
+    cluster.run(for: .seconds(5))
+    cluster.forgetEffects()
+    cluster.probeFirstNodeRemotely(outcome, isDecisive: true)
+    #expect(cluster[1].events.isEmpty)
+    cluster[0].isDown = false
+    cluster.run(for: .seconds(2))
+    cluster.probeFirstNodeRemotely(outcome, isDecisive: true)
+    #expect(cluster[1].events.count { if case .probeChanged = $0 { true } else { false } } == 1)
+  }
+}
+
+extension SmallCluster {
+  fileprivate mutating func probeFirstNodeRemotely(_ outcome: ProbeOutcome, isDecisive: Bool = false) {
+    let result = ProbeResult(outcome: outcome, isDecisive: isDecisive)
+    for _ in 0..<2 { tell(1, .probe(group: Self.group, name: "http", of: "a", result: result)) }
   }
 }

@@ -42,7 +42,7 @@ extension Node {
 
   /// Returns the recent stalls of the named peer and of this host, either of which can explain a probe's timeout.
   func absences(of name: String?, at now: Instant) -> [Absence] {
-    let peer: PeerSession? = sessions.first { settingsIndex.members.names[$0.node] == name }
+    let peer: PeerSession? = name.flatMap(session(named:))
     return (peer?.absences(pace: settings.interval, at: now) ?? []) + (health.lastAbsence.map { [$0] } ?? [])
   }
 

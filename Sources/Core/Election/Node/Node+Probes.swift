@@ -13,6 +13,8 @@ extension Node {
     _ turn: inout Turn
   ) {
     guard let index = index(of: id) else { return }
+    // No verdict is kept on a dead peer's service, so each result would be logged as a new one.
+    if let node, let peer = session(named: node), case .dead = peer.liveness { return }
     let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
     if node == nil, groups[index].primary.probes.contains(name) {
       return update([index], &turn) { $0.note(result, ofRoleProbe: name, despite: absences, &$1) }
@@ -30,6 +32,8 @@ extension Node {
     )
     if change == .changed { update([index], &turn) }
   }
+
+  func session(named name: String) -> PeerSession? { sessions.first { settingsIndex.members.names[$0.node] == name } }
 
   mutating func note(_ progress: HookProgress, ofHookOf id: WireID, _ turn: inout Turn) {
     hooks.note(progress, of: id, at: turn.now)

@@ -36,10 +36,10 @@ struct GroupProbes: Hashable, Codable, Sendable {
     return fault.outcome.map { .probeFailing(name: fault.name, outcome: $0) } ?? .probePending(name: fault.name)
   }
 
-  /// The probe that makes this node ineligible, if this node itself sees it fail. Nil if only peers do, or none fails.
+  /// The probe that makes this node ineligible, if this node or a peer sees it fail.
   var culprit: GroupHealth.Probe? {
     let probe: GroupHealth.Probe? = health.fault.flatMap { health.index(of: $0.name) }.map { health.probes[$0] }
-    return probe?.judgement.state == .failing ? probe : nil
+    return probe?.state == .failing ? probe : nil
   }
 
   /// The health without the failures that all nodes share.

@@ -193,16 +193,18 @@ extension GroupHealth {
   }
 
   /// Returns the probes that a backup runs for a master's recheck. If the master is ineligible, clients are waiting, so
-  /// only the probes that fail on the master are run.
+  /// only the probes that may fail on the master are run.
   fileprivate func probes(askedBy master: GroupRecord) -> [Probe] {
     guard master.reason == Reason.ineligible(.probeFailing(name: "", outcome: .refused)).code else {
       return probes(for: .weight)
     }
     let verdicts: [ProbeVerdict] = Self.unpackVerdicts(master.verdicts, count: probes.count)
     // A master that keeps the group for a shared failure may also move it for a weight.
-    return (probes(for: .failure) + (master.keeping == nil ? [] : probes(for: .weight))).filter { probe in
-      // With another configuration, the verdicts may belong to other probes.
-      master.probeList != nil || index(of: probe.specification.name).map { verdicts[$0] != .passed } == true
+    let candidates: [Probe] = probes(for: .failure) + (master.keeping == nil ? [] : probes(for: .weight))
+    return candidates.filter { probe in
+      // With another configuration, the verdicts may belong to other probes. They never show what peers have found.
+      master.probeList != nil || probe.specification.peers == .either
+        || index(of: probe.specification.name).map { verdicts[$0] != .passed } == true
     }
   }
 }
