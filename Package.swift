@@ -282,7 +282,7 @@ let package = Package(
     unit.tests("OutagesTests", ["Base", "Election", "Health", "Outages"]),
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
-    unit.tests("RehearsalTests", ["Base", "ConfigFile", "Control", "Rehearsal", "Rollout", "Settings"]),
+    unit.tests("RehearsalTests", ["Base", "ConfigFile", "Control", "Rehearsal", "Rollout", "Settings", "System"]),
     unit.tests(
       "RolloutTests",
       ["Base", "ConfigFile", "Control", "Rollout", "Settings", "System"],

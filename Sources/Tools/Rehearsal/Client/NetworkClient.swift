@@ -30,7 +30,9 @@ final class NetworkClient: DrillClient {
   func openConnections() {
     closeIdle()
     for target in samplers.map(\.target) {
-      guard case .tcp = target.kind, let socket = Sampler.connect(to: target) else { continue }
+      guard case .tcp = target.kind, let socket = Sampler.connect(to: target, avoidsSampledPorts: true) else {
+        continue
+      }
       idle.append(socket)
     }
     let end: Instant = BootClock.now + .milliseconds(300)
@@ -64,7 +66,7 @@ final class NetworkClient: DrillClient {
   }
 
   func greetings(of targets: [ClientTarget]) -> [ClientTarget: [UInt8]] {
-    let sockets: [Int32?] = targets.map(Sampler.connect)
+    let sockets: [Int32?] = targets.map { Sampler.connect(to: $0) }
     let end: Instant = BootClock.now + .milliseconds(500)
     var greetings: [ClientTarget: [UInt8]] = [:]
     for case (let target, let socket?) in zip(targets, sockets) {

@@ -94,8 +94,14 @@ final class Sampler: Sendable {
   // MARK: TCP and HTTP
 
   /// Begins a connection; nil if that fails at once.
-  static func connect(to target: ClientTarget) -> Int32? {
+  ///
+  /// - Parameter avoidsSampledPorts: The samples leave sockets in TIME_WAIT on each master, which cannot reset a later
+  ///   connection from one of those ports. Linux gives connect(2) every other port, and bind(2) the rest.
+  static func connect(to target: ClientTarget, avoidsSampledPorts: Bool = false) -> Int32? {
     guard let port = target.port, let socket = open(target.address, SOCK_STREAM, 0) else { return nil }
+    if avoidsSampledPorts {
+      try? SocketName(target.address.family == .v4 ? IPAddress(v4: 0) : IPAddress(v6: 0)).use(socket, bind)
+    }
     let name = SocketName(target.address, port: port)
     if name.with({ Glibc.connect(socket, $0, $1) == 0 || errno == EINPROGRESS }) { return socket }
     close(socket)
