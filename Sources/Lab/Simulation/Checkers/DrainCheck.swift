@@ -12,6 +12,8 @@ import Settings
 final class DrainCheck {
   /// Since when each host drains each group.
   private var drains: [GroupOnHost: Int64] = [:]
+  /// When the first drain of a stopping agent began. Its deadline also holds for the connections that come later.
+  private var stops: [GroupOnHost: Int64] = [:]
   /// When the first drain of each connection began, and since when its packets are dropped.
   private var drainedSince: [Int: Int64] = [:]
   private var droppedSince: [Int: Int64] = [:]
@@ -50,6 +52,7 @@ final class DrainCheck {
       }
     }
     drains = found
+    stops = stops.merging(found) { first, _ in first }.filter { world.hosts[$0.key.host].agent?.node.isLeaving == true }
   }
 
   private func judgeLength(of place: GroupOnHost, since: Int64, _ world: World) {
@@ -79,7 +82,8 @@ final class DrainCheck {
       drainedSince[number] = nil
     }
     if drainedSince[number] == nil {
-      drainedSince[number] = drains[GroupOnHost(host: connection.host, group: connection.group)]
+      let place = GroupOnHost(host: connection.host, group: connection.group)
+      drainedSince[number] = drains[place].map { stops[place] ?? $0 }
     }
     guard delivery == .dropped else { return droppedSince[number] = nil }
     let since: Int64 = droppedSince[number] ?? world.now
