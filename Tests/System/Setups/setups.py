@@ -26,7 +26,8 @@ pid=$(cat {HERE}/service.pid 2>/dev/null)
 case $1 in
   start) exec {self.start} ;;
   reload) kill -{self.reload_signal} "$pid" ;;
-  kill) kill -KILL "$pid" $(cat "/proc/$pid/task/$pid/children") ;;
+  # HAProxy's workers end with their master, so they go first. A stopped master replaces none.
+  kill) kill -STOP "$pid" && kill -KILL $(cat "/proc/$pid/task/$pid/children") "$pid" ;;
   restart) kill "$pid"; while [ -e "/proc/$pid/exe" ]; do sleep 0.005; done; exec "$0" start ;;
 esac
 """
