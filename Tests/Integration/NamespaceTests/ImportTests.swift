@@ -161,7 +161,8 @@ extension BatonTests {
         case .agentStarts, .powerReturns: try product.start(victim)
         case .powerOff:
           try product.kill(victim)
-          // Whatever the kernel still has is gone, too.
+          // Whatever the kernel still has is gone, too. A leftover gate would make this a hiccup.
+          try pair.nft(victim, "flush", "ruleset")
           for line in [pair.line(about: Lab.virtualAddress, on: victim)].compactMap(\.self) {
             let address = line.split(separator: " ").first { $0.hasPrefix(Lab.virtualAddress) }.map(String.init) ?? ""
             try pair.ip(victim.namespace, "address", "del", address, "dev", "eth0")
