@@ -75,6 +75,17 @@ import Testing
     #expect(cluster.masters == [isShared ? 0 : 1])
   }
 
+  @Test func `the master's own failure does not wait for the successor to repeat another probe`() throws {
+    var cluster = try pair { group in
+      group.probes[0].peers = .either
+      group.probes[1].kind = group.probes[0].kind
+    }
+    cluster[1].services["http"] = nil
+    cluster.probe("load", on: 0, .wrongStatus(503))
+    cluster.run(for: .milliseconds(100))
+    #expect(cluster.masters == [1])
+  }
+
   @Test(arguments: [ProbeOutcome.passed(.zero), .refused])
   func `the service of a dead peer fills no log`(outcome: ProbeOutcome) throws {
     var cluster = try pair { $0.probes[0].peers = .both }
