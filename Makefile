@@ -136,7 +136,7 @@ FUZZ_FLAGS = --sanitize address --sanitize fuzzer -Xswiftc -sanitize=fuzzer,addr
 ## Feeds random bytes to each decoder of external input for FUZZ_SECONDS, or to TARGET alone.
 fuzz:
 	etc/dev/install-dependencies
-	BATON_FUZZ=1 $(SWIFT_BUILD) --scratch-path .build-fuzz $(FUZZ_FLAGS) --product fuzz
+	BATON_FUZZ=1 etc/dev/instrumented-build .build-fuzz $(FUZZ_FLAGS) --product fuzz
 	etc/dev/fuzz .build-fuzz/debug/fuzz $(FUZZ_SECONDS) $(TARGET)
 
 SANITIZERS = address thread
