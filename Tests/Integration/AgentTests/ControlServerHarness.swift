@@ -13,6 +13,7 @@ import Testing
 final class ControlServerHarness: Sendable {
   let directory: String
   let handler = ScriptedHandler()
+  let loop = ControlServerHarness.eventLoop
   let server: SocketServer
 
   init(group: String? = nil, limits: ControlLimits = ControlLimits()) throws {
@@ -21,7 +22,7 @@ final class ControlServerHarness: Sendable {
       runtimeDirectory: directory,
       group: group,
       handler: handler,
-      on: Self.eventLoop,
+      on: loop,
       limits: limits
     ).wait()
   }

@@ -48,6 +48,23 @@ struct ControlServerRequestTests {
     #expect(try harness.client.status() == .sample())
   }
 
+  @Test func `a batch of requests from one client does not keep others waiting`() throws {
+    let harness = try ControlServerHarness()
+    let (busy, other) = try (RawClient(path: harness.socketPath), RawClient(path: harness.socketPath))
+    other.send(statusLine)
+    try #require(try other.receive(1).count == 1)
+    busy.send(handoverLine + String(repeating: statusLine, count: 40) + handoverLine)
+    waitUntil("the batch has begun") { harness.handler.waiting.count == 1 }
+    harness.loop.execute { [handler = harness.handler] in
+      other.send(#"{"version":1,"command":"handover","group":"other"}"# + "\n")
+      handler.waiting.first?.reply(.handover(handoverReport))
+    }
+    #expect(try busy.receive(41).count == 41)
+    waitUntil("both handovers are being handled") { harness.handler.waiting.count == 3 }
+    #expect(harness.handler.waiting.last?.request.command == .handover(group: "web", to: nil))
+    withExtendedLifetime((busy, other)) {}
+  }
+
   @Test("a bad request is answered with the reason, and the connection goes on")
   func badRequests() throws {
     let harness = try ControlServerHarness()

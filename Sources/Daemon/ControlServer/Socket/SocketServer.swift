@@ -113,6 +113,9 @@ package final class SocketServer: Sendable {
       }
       // Reading only when the last request is answered is what bounds the memory of a connection.
       .childChannelOption(.autoRead, value: false)
+      // The loop polls no socket until all requests of one read are answered, so short reads let clients take turns.
+      .childChannelOption(.maxMessagesPerRead, value: 1)
+      .childChannelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 256))
       // `echo '{…}' | nc -N -U control.sock` closes its side before it reads the answer.
       .childChannelOption(.allowRemoteHalfClosure, value: true)
       .childChannelInitializer { channel in
