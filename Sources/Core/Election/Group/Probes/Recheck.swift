@@ -201,15 +201,15 @@ extension GroupHealth {
     let verdicts: [ProbeVerdict] = Self.unpackVerdicts(master.verdicts, count: probes.count)
     // A master that keeps the group for a shared failure may also move it for a weight.
     let candidates: [Probe] = probes(for: .failure) + (master.keeping == nil ? [] : probes(for: .weight))
-    // The verdicts never show what peers have found, which matters unless the master's own explain its failure.
-    let isExplained: Bool = zip(probes.map(\.specification), verdicts).contains { probe, verdict in
-      probe.consequence == .ineligible && probe.peers != .both && verdict != .passed && verdict != .unknown
+    // The verdicts never show what peers have found. That matters unless the master itself fails a required probe that
+    // passes here, which moves the group anyway.
+    let isExplained: Bool = zip(probes, verdicts).contains { probe, verdict in
+      probe.specification.consequence == .ineligible && probe.specification.peers != .both && probe.state == .passing
+        && verdict != .passed && verdict != .unknown
     }
-    // The failure that a master keeps the group for is not the one that would move it.
-    let mayBeReported: Bool = !isExplained || master.keeping != nil
     return candidates.filter { probe in
       // With another configuration, the verdicts may belong to other probes.
-      master.probeList != nil || mayBeReported && probe.specification.peers == .either
+      master.probeList != nil || !isExplained && probe.specification.peers == .either
         || index(of: probe.specification.name).map { verdicts[$0] != .passed } == true
     }
   }
