@@ -199,7 +199,7 @@ extension GroupHealth {
       return probes(for: .weight)
     }
     let verdicts: [ProbeVerdict] = Self.unpackVerdicts(master.verdicts, count: probes.count)
-    // A master that keeps the group for a shared failure may also move it for a weight.
+    // The failure may turn out to be shared. A master that would then keep the group may still move it for a weight.
     let candidates: [Probe] = probes(for: .failure) + (master.keeping == nil ? [] : probes(for: .weight))
     // The verdicts never show what peers have found. That matters unless the master itself fails a required probe that
     // passes here, which moves the group anyway.
