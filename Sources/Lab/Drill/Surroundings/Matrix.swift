@@ -25,8 +25,9 @@ package struct Matrix {
   /// How many runs a row gets that is missed for a wait. One late packet costs TCP 200 ms, so a single run says little.
   private static let runsForMedian = 3
   private static let processors: Int = ProcessorWatch.processors.count
-  /// How many rows run at a time, each in two labs.
-  private static let width: Int = min(3 * processors, 12)
+  /// How many rows run at a time, each in two labs. With more, the real-time clients can fill a slow processor and
+  /// starve the agents.
+  private static let width: Int = min(2 * processors, 12)
 
   package init(baton: Baton) throws(DrillError) {
     self.baton = baton
@@ -47,11 +48,7 @@ package struct Matrix {
     }
     let possible: [Int] = rows.indices.filter { rows[$0].obstacles.isEmpty }
     for _ in 0..<repeats { try run(possible, of: &rows, workspace, narrate) }
-    let slow: [Int] = repeats < Self.runsForMedian ? possible.filter { rows[$0].isOnlySlow } : []
-    for index in slow {
-      narrate("\(rows[index].name): again, for the median: \(rows[index].verdict.reasons.joined(separator: "; "))")
-    }
-    for _ in repeats..<max(repeats, Self.runsForMedian) { try run(slow, of: &rows, workspace, narrate) }
+    try completeMedians(of: &rows, workspace, narrate)
     for _ in 0..<Self.retries {
       let open: [Int] = possible.filter { if case .notJudged = rows[$0].verdict { true } else { false } }
       for index in open {
@@ -59,8 +56,24 @@ package struct Matrix {
         rows[index].dropNoisiestRun()
       }
       try run(open, of: &rows, workspace, narrate)
+      try completeMedians(of: &rows, workspace, narrate)
     }
     return rows
+  }
+
+  /// Gives each row that is missed only for waits the runs that its median needs.
+  private func completeMedians(
+    of rows: inout [Comparison],
+    _ workspace: Workspace,
+    _ narrate: (String) -> Void
+  ) throws(DrillError) {
+    let slow: [Int] = rows.indices.filter { rows[$0].isOnlySlow && rows[$0].runs.count < Self.runsForMedian }
+    for index in slow {
+      narrate("\(rows[index].name): again, for the median: \(rows[index].verdict.reasons.joined(separator: "; "))")
+    }
+    for _ in 1..<Self.runsForMedian {
+      try run(slow.filter { rows[$0].runs.count < Self.runsForMedian }, of: &rows, workspace, narrate)
+    }
   }
 
   /// Adds a run to some rows. A batch mixes incidents and surroundings, since agents that start side by side, or the many clients of
