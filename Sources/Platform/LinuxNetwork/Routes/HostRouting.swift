@@ -75,7 +75,7 @@ struct HostRouting: Sendable {
   var news: [RoutingNews] = []
 
   /// When a refresh may compare everything with the kernel's tables again.
-  private var nextComparison = Instant(nanoseconds: .min)
+  private var pace: ReviewPace = .routes
 
   /// Whether there is nothing to do, now or later.
   var isIdle: Bool { groups.isEmpty }
@@ -122,8 +122,7 @@ struct HostRouting: Sendable {
     if isRefresh { deleteShadowed(over: &socket) }
     install(entries.compactMap(\.asRoute), isCompared: true, over: &socket)
     install(entries.compactMap(\.asRule), over: &socket)
-    // A router's table takes long to read. Refreshes spend a fiftieth of the time on that at most.
-    nextComparison = BootClock.now + (BootClock.now - begun) * 50
+    pace.reviewed(from: begun, to: BootClock.now)
   }
 
   /// Adds what goes with addresses that were just added or refreshed.
@@ -135,7 +134,7 @@ struct HostRouting: Sendable {
     over socket: inout NetlinkSocket,
     while isHeld: (VirtualAddress) -> Bool
   ) {
-    if isRefresh, BootClock.now >= nextComparison { return review(isRefresh: true, over: &socket, while: isHeld) }
+    if isRefresh, pace.isDue(at: BootClock.now) { return review(isRefresh: true, over: &socket, while: isHeld) }
     let concerned = Set<VirtualAddress>(addresses)
     let entries: [RoutingEntry] = wanted(groups.filter { $0.addresses.contains(where: concerned.contains) }, isHeld)
     install(entries.compactMap(\.asRoute), isCompared: false, over: &socket)

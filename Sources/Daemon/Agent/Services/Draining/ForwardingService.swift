@@ -43,7 +43,7 @@ final class ForwardingService: Sendable {
   private let state = Mutex<State>(State())
   private let isUsed = Atomic<Bool>(false)
 
-  private static let watchInterval: Duration = .milliseconds(100)
+  private static let pace: ReviewPace = .forwarding
   private static let verdictLifetime: Duration = .seconds(1)
 
   init(_ kernel: Kernel, _ connections: ConnectionService, _ journal: JournalService) {
@@ -79,7 +79,7 @@ final class ForwardingService: Sendable {
         connections.noteForwarding(
           order.nodes.merging(former?.order.nodes.mapValues { _ in [] } ?? [:]) { new, _ in new }
         )
-        if !exchange(&state.isWatching, with: true) { watch(in: Self.watchInterval, on: driver.eventLoop) }
+        if !exchange(&state.isWatching, with: true) { watch(in: Self.pace.interval, on: driver.eventLoop) }
       } catch {
         failure = "\(error)"
       }
@@ -201,7 +201,7 @@ final class ForwardingService: Sendable {
         let begun: Instant = BootClock.now
         for group in Array(state.running.keys) { look(after: group, &state) }
         state.isWatching = !state.running.isEmpty
-        if state.isWatching { watch(in: max(Self.watchInterval, (BootClock.now - begun) * 10), on: loop) }
+        if state.isWatching { watch(in: Self.pace.pause(after: BootClock.now - begun), on: loop) }
       }
     }
   }

@@ -36,8 +36,8 @@ final class HostLease {
   private var draining: Set<VirtualAddress> = []
   /// When each lease ends, as it was last begun or renewed; nil before that.
   private var ends = PerLease<Instant?>(nil)
-  /// The earliest time at which the installed rules may next be compared with the expected ones.
-  private var nextComparison = Instant(nanoseconds: .min)
+  /// When the installed rules may next be compared with the expected ones.
+  private var pace: ReviewPace = .gate
 
   /// Installs the gate, closed, if the configuration enables it and the kernel supports it.
   ///
@@ -229,11 +229,8 @@ final class HostLease {
     }
     guard let gate, !gate.isUndisturbed() else { return nil }
     let begun = BootClock.now
-    guard begun >= nextComparison,
-      let isIntact = try? gate.isIntact(guarded, holding: Array(held))
-    else { return nil }
-    // Comparing the rules may take at most a fiftieth of the time, however often other programs change their own.
-    nextComparison = BootClock.now + (BootClock.now - begun) * 50
+    guard pace.isDue(at: begun), let isIntact = try? gate.isIntact(guarded, holding: Array(held)) else { return nil }
+    pace.reviewed(from: begun, to: BootClock.now)
     others?.removeStale(around: guarded.all, journal)
     guard !isIntact else { return nil }
     guard let end = ends.node, BootClock.now < end else { return putBackClosed(gate, due: due) }

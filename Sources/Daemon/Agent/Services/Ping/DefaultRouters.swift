@@ -10,7 +10,7 @@ import System
 final class DefaultRouters {
   private var routers: [DefaultRouter] = []
   private var vips: Set<IPAddress> = []
-  private var pace: ReviewPace = .routes
+  private var pace: ReviewPace = .routers
   private var isReading: Bool = false
 
   func start(_ settings: ClusterSettings, on loop: any EventLoop) {
