@@ -80,11 +80,11 @@ struct SweepTests {
 
   @Test func `an exception that excuses nothing is found, also where an earlier one covers it`() throws {
     let entry = "\n why It is so.\n finds connection-lost\n at-most 2 moves\n when stall\n"
-    let text = "fault first\(entry)fault covered\(entry)fault rare\(entry) needs pairs"
+    let text = "fault first\(entry)fault covered\(entry)fault rare\(entry) needs pairs\nfault odd\(entry) needs seeds"
     let outcome = try Self.outcome(Self.withoutRideThrough, "inflict stall 1s on master", text)
     var report = SweepReport(try Exceptions(parsing: text))
     report.add(outcome.findings, outcome.violation, of: try #require(Combination.singles().first))
-    #expect(report.excused.map(\.count) == [1, 0, 0] && report.failures.isEmpty)
+    #expect(report.excused.map(\.count) == [1, 0, 0, 0] && report.failures.isEmpty)
     #expect(report.unused(withPairs: false).map(\.name) == ["covered"])
     #expect(report.unused(withPairs: true).map(\.name) == ["covered", "rare"])
   }
@@ -112,6 +112,16 @@ struct SweepTests {
     let entry = "fault some\n why It is so.\n finds connection-lost\n when stall\n at-most \(bound)"
     let single = try #require(Combination.singles().first { "\($0)" == "slow-hooks, steady, stall 1s on master" })
     let findings = try single.run(exceptions: Exceptions(parsing: entry)).findings
+    let finding = try #require(findings.first { $0.symptom == .connectionLost })
+    #expect(finding.excuses.isEmpty != isExcused)
+  }
+
+  @Test(arguments: [("pairs", true), ("seeds", false)])
+  func `a pair is not excused by an entry for seeds`(scope: String, isExcused: Bool) throws {
+    let entry = "fault some\n why It is so.\n finds connection-lost\n when stall\n at-most 2 moves\n needs \(scope)"
+    let name = /slow-hooks, steady, stall 1s on master, after \w+ reload on standby/
+    let pair = try #require(Combination.pairsOfFaults(round: 0).first { "\($0)".starts(with: name) })
+    let findings = try pair.run(exceptions: Exceptions(parsing: entry)).findings
     let finding = try #require(findings.first { $0.symptom == .connectionLost })
     #expect(finding.excuses.isEmpty != isExcused)
   }

@@ -39,8 +39,18 @@ extension Incident {
       .draining: !drainers.isEmpty,
       .nodeOff: world.hosts.contains { !$0.isPowered && !victims.contains($0.index) },
       .sharedFailure: members.allSatisfy { world.failsSecondProbe(of: group.index, on: $0) },
+      .lateListener: world.hosts[host].hooks == .launching(world.restartTime),
+    ]
+    return world.circumstances(of: group).union([.kind(kind)] + facts.filter(\.value).keys.map(Circumstance.fact))
+  }
+}
+
+extension World {
+  /// The circumstances that follow from the settings alone.
+  func circumstances(of group: GroupHistory) -> Set<Circumstance> {
+    let facts: [Circumstance.Fact: Bool] = [
       .secondPath: plan.paths > 1,
-      .thirdNode: members.count > 2,
+      .thirdNode: hosts.indices.count { plan.priority(of: $0) > 0 } > 2,
       .quorum: plan.hasQuorum(group.index),
       .etcd: plan.arbiterLoss != nil,
       .drain: plan.drain != nil,
@@ -55,18 +65,15 @@ extension Incident {
       .preemptDelay: plan.preemptDelay > .zero,
       .noRideThrough: group.printed.settings.rideThrough == .zero,
       .hooks: plan.hasHooks || plan.hasMasterHook,
-      .restartingHook: world.restartTime > .zero,
-      .slowRestart: world.restartTime * 2 > .seconds(15),
-      .lateListener: world.hosts[host].hooks == .launching(world.restartTime),
-      .backupHook: (plan.hasHooks || plan.hasFinalHooks) && (plan.hasMasterHook || world.restartTime > .zero),
+      .restartingHook: restartTime > .zero,
+      .slowRestart: restartTime * 2 > .seconds(15),
+      .backupHook: (plan.hasHooks || plan.hasFinalHooks) && (plan.hasMasterHook || restartTime > .zero),
       .whenFinal: plan.hasFinalHooks,
       .handoverOnly: !plan.manual.isEmpty,
     ]
-    return Set([.kind(kind)] + facts.filter(\.value).keys.map(Circumstance.fact))
+    return Set(facts.filter(\.value).keys.map(Circumstance.fact))
   }
-}
 
-extension World {
   /// The longest time that a hook takes to restart a service.
   var restartTime: Duration { hosts.map(\.hooks.restartTime).max() ?? .zero }
 }

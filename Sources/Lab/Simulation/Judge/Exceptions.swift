@@ -2,6 +2,9 @@
 
 /// The findings that are expected, and why.
 package struct Exceptions: Sendable {
+  /// How much a history combines: one fault and one setting, two of either, or whatever a random seed draws.
+  package enum Scope: Comparable, Sendable { case singles, pairs, seeds }
+
   package struct Entry: Sendable, CustomStringConvertible {
     package enum Kind: String, Sendable { case limit, fault }
 
@@ -10,8 +13,8 @@ package struct Exceptions: Sendable {
     package fileprivate(set) var reason: String = ""
     /// For a limit, the section of the manual that states it.
     package fileprivate(set) var manual: String?
-    /// Whether it applies only to a pair of faults or of settings.
-    package fileprivate(set) var needsPairs: Bool = false
+    /// The simplest histories to which it applies.
+    package fileprivate(set) var scope: Scope = .singles
     fileprivate var symptoms: Set<Finding.Symptom> = []
     fileprivate var bound = Extent()
     /// One of these must hold, and each of its clauses for another fault.
@@ -41,7 +44,8 @@ package struct Exceptions: Sendable {
       switch key {
       case "why": reason += (reason.isEmpty ? "" : " ") + value
       case "manual": manual = String(value)
-      case "needs" where value == "pairs": needsPairs = true
+      case "needs" where value == "pairs": scope = .pairs
+      case "needs" where value == "seeds": scope = .seeds
       case "at-most" where bound != Extent(): return "the entry has a bound already"
       case "at-most":
         guard let extent = Extent(parsing: value) else { return "expected a time, moves or both, as in `3s 2 moves`" }
@@ -55,7 +59,7 @@ package struct Exceptions: Sendable {
         let clauses: [Clause?] = value.split(separator: ";", omittingEmptySubsequences: false).map(Clause.init)
         guard !clauses.isEmpty, clauses.allSatisfy({ $0 != nil }) else { return Self.unknownWord }
         conditions.append(clauses.compactMap(\.self))
-      default: return "expected `why`, `manual`, `finds`, `at-most`, `when` or `needs pairs`"
+      default: return "expected `why`, `manual`, `finds`, `at-most`, `when`, `needs pairs` or `needs seeds`"
       }
       return nil
     }
@@ -94,10 +98,10 @@ package struct Exceptions: Sendable {
 
   package init() {}
 
-  /// The same entries, of which those for pairs excuse nothing.
-  var forSingles: Exceptions {
+  /// The same entries, of which those for a wider scope excuse nothing.
+  func within(_ scope: Scope) -> Exceptions {
     var copy: Exceptions = self
-    for index in entries.indices where entries[index].needsPairs { copy.entries[index].symptoms = [] }
+    for index in entries.indices where entries[index].scope > scope { copy.entries[index].symptoms = [] }
     return copy
   }
 

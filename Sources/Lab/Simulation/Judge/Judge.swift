@@ -83,6 +83,8 @@ final class Judge {
     if !finding.symptom.isTimed { finding.extent.moves = group.moves.count }
     finding.faults = Dictionary(grouping: history.incidents, by: \.infliction).sorted { $0.key < $1.key }
       .map { $0.value.map { $0.circumstances[group.index] } }
+    // A fault on a host that is off makes no incident, but the settings can break a property by themselves.
+    if finding.faults.isEmpty { finding.faults = [[world.circumstances(of: group)]] }
     finding.excuses = exceptions.entries.indices.filter { exceptions.entries[$0].excuses(finding) }
     findings.append(finding)
     let excuse: String = finding.excuses.first.map { " (\(exceptions.entries[$0]))" } ?? ""

@@ -127,7 +127,7 @@ package struct Combination: Sendable, CustomStringConvertible {
   }
 
   package func run(round: Int = 0, exceptions: Exceptions) -> Outcome {
-    scenario(round: round).run(exceptions: settings.count > 1 || blows.count > 1 ? exceptions : exceptions.forSingles)
+    scenario(round: round).run(exceptions: exceptions.within(settings.count > 1 || blows.count > 1 ? .pairs : .singles))
   }
 
   /// The seed follows from the combination, so that a new setting or fault changes no other history.

@@ -44,6 +44,6 @@ package struct SweepReport: Sendable {
 
   /// The exceptions that should have excused something, and did not.
   package func unused(withPairs: Bool) -> [Exceptions.Entry] {
-    zip(exceptions.entries, excused).filter { $1.count == 0 && (withPairs || !$0.needsPairs) }.map(\.0)
+    zip(exceptions.entries, excused).filter { $1.count == 0 && $0.scope <= (withPairs ? .pairs : .singles) }.map(\.0)
   }
 }
