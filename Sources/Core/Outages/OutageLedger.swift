@@ -25,6 +25,8 @@ package struct OutageLedger {
     var outage: (since: Instant, cause: OutageCause)?
     /// The probe that keeps this master's outage going.
     var probe: String?
+    /// The probe that keeps it going though only the peers find it failing.
+    var peersProbe: ProbeSpecification?
     /// Whether this master has reported that the outage goes on.
     var isAnnounced: Bool = false
     /// Whether another master has served all along, so that this node's release is no outage.
@@ -275,7 +277,7 @@ package struct OutageLedger {
     if recovery(of: group) != nil { end(group, at: now) }
     guard standings[group]?.wasCutOff != true else { return standings[group] = Standing() }
     var standing: Standing = standings[group] ?? Standing()
-    standing.probe = nil
+    (standing.probe, standing.peersProbe) = (nil, nil)
     standing.begin(at: now, OutageCause(reason.origin, isPlanned: reason.isPlanned, "\(reason)"))
     switch reason {
     case .handedOverTo, .givenUp, .ineligible: standing.holder = .released(at: now)
@@ -296,14 +298,14 @@ package struct OutageLedger {
     guard let health = whole.map({ symptoms.ownHealth(of: group, $0) }),
       let failure = failure(of: group, health, at: now)
     else {
-      return end(group, at: now)
+      return end(group, at: recoveryConfirmedByPeers(of: group, at: now) ?? now)
     }
     // The attempts here say nothing of a failure that only the peers see.
-    let culprit: Int? = health.fault.flatMap { health.index(of: $0.name) }
-    standings[group]?.probe = culprit.flatMap {
-      health.probes[$0].judgement.state == .failing ? health.fault?.name : nil
-    }
-    if symptoms.deadLink(of: group) != nil { standings[group]?.probe = nil }
+    let fault: ProbeFault? = symptoms.deadLink(of: group) == nil ? health.fault : nil
+    let culprit: GroupHealth.Probe? = health.probes.first { $0.specification.name == fault?.name }
+    let failsHere: Bool = culprit?.judgement.state == .failing
+    standings[group]?.probe = failsHere ? fault?.name : nil
+    standings[group]?.peersProbe = failsHere ? nil : culprit?.specification
     // A service that has answered again serves, though its probe has not reached `rise`.
     if recovery(of: group) != nil { return end(group, at: now) }
     standings[group]?.begin(at: max(failure.since, since), failure.cause)
@@ -324,8 +326,18 @@ package struct OutageLedger {
     standings[group]?.probe.flatMap { recoveries[ProbeName(group: group, probe: $0)] }
   }
 
+  /// When the service began to answer here, if the peers have taken no longer than their `rise` to agree.
+  private func recoveryConfirmedByPeers(of group: String, at now: Instant) -> Instant? {
+    guard let probe = standings[group]?.peersProbe, let time = recoveries[ProbeName(group: group, probe: probe.name)]
+    else { return nil }
+    return now - time <= probe.interval.scaled(by: 1 + ProbeSchedule.jitter) * probe.rise ? time : nil
+  }
+
   private mutating func end(_ group: String, at now: Instant) {
-    defer { standings[group]?.probe = nil }
+    defer {
+      standings[group]?.probe = nil
+      standings[group]?.peersProbe = nil
+    }
     guard let outage = standings[group]?.outage else { return }
     // An outage that a promotion has just ended began before this node held the group.
     let held: Instant = if case .here(let since)? = standings[group]?.holder { since } else { now }

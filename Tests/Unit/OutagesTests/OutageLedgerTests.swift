@@ -114,6 +114,25 @@ struct OutageLedgerTests {
     #expect(stage.ledger.found.map(\.isUncertain) == [!isCertain, !isCertain])
   }
 
+  @Test(arguments: [(4900, 3000), (9000, 8000)])
+  func `an outage ends with the first success here, unless a peer goes on failing`(agreed: Int64, length: Int64) {
+    var stage = Stage()
+    var probe = stage.health.probes[0].specification
+    probe.peers = .either
+    stage.health.reconfigure([probe], peers: ["beta"])
+    func hear(_ verdict: ProbeVerdict, at time: Int64) {
+      _ = stage.health.hear(UInt64(verdict.rawValue), from: "beta")
+      stage.note(.probeSeen(group: "web", probe: "app", by: "beta", verdict: verdict), at: time)
+    }
+    stage.take(at: 10)
+    stage.failThrice()
+    hear(.refused, at: 3100)
+    stage.attempt(.passed(.zero), at: 4000)
+    #expect(stage.ledger.isFailing("web"))
+    hear(.passed, at: agreed)
+    #expect(stage.found == [[1000, -1], [1000, length]])
+  }
+
   @Test func `a weighted probe is uncertain from its first failure to the move`() {
     var stage = Stage()
     var probe = stage.health.probes[0].specification
