@@ -250,7 +250,7 @@ extension World {
       (hosts[host].kernel.refusedGates, hosts[host].kernel.lostAnswers) = (0, 0)
       (hosts[host].kernel.lostGateAnswers, hosts[host].kernel.gateDelay) = (0, .zero)
       hosts[host].floodEnds = min(hosts[host].floodEnds, now)
-      hosts[host].kernel.silentUntil = .min / 2
+      hosts[host].kernel.silentUntil = min(hosts[host].kernel.silentUntil, now)
       if let operation = hosts[host].kernel.operations.first {
         schedule(.kernelDone(host: host, number: operation.number), in: .microseconds(200))
       }
