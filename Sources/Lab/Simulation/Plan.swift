@@ -151,6 +151,9 @@ package struct Plan: Hashable, Sendable {
   /// The host of the highest rank.
   var best: Int { (0..<nodes).max { (priority(of: $0), $0) < (priority(of: $1), $1) } ?? 0 }
 
+  /// The hosts that can become master.
+  var members: [Int] { (0..<nodes).filter { priority(of: $0) > 0 } }
+
   /// The name of a host in another one's file.
   private func name(of node: Int, for host: Int) -> String {
     strangers.contains(node) && node != host ? Self.names[node] + "x" : Self.names[node]
@@ -187,8 +190,7 @@ package struct Plan: Hashable, Sendable {
     lines.append("groups:")
     for group in 0..<groups {
       let addresses = addresses(of: group).joined(separator: ", ")
-      let priorities = (0..<nodes).filter { priority(of: $0) > 0 }
-        .map { "\(name(of: $0, for: host)): \(priority(of: $0))" }.joined(separator: ", ")
+      let priorities = members.map { "\(name(of: $0, for: host)): \(priority(of: $0))" }.joined(separator: ", ")
       lines += [
         "  \(name(of: group)):",
         "    virtual-addresses: [\(addresses)]",

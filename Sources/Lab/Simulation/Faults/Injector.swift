@@ -60,7 +60,7 @@ final class Injector {
 
   private func hosts(of victim: Victim, master: Int, _ plan: Plan) -> [Int] {
     let all: [Int] = Array(0..<plan.nodes)
-    let standbys: [Int] = all.filter { $0 != master && plan.priority(of: $0) > 0 }
+    let standbys: [Int] = plan.members.filter { $0 != master }
       .sorted { plan.priority(of: $0) > plan.priority(of: $1) }
     switch victim {
     case .host(let host): return all.filter { $0 == host }

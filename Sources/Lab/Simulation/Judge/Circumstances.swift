@@ -5,7 +5,7 @@ import Settings
 extension Incident {
   func circumstances(in group: GroupHistory, _ world: World) -> Set<Circumstance> {
     let plan: Plan = world.plan
-    let members: [Int] = world.hosts.indices.filter { plan.priority(of: $0) > 0 }
+    let members: [Int] = plan.members
     let drainers: [Int] = world.draining(group: group.index)
     let unhealthy: Int = members.count { world.hosts[$0].service(of: group.index, at: world.now) != .well }
     let recently: Int64 = world.now - Duration.seconds(1).nanoseconds
@@ -50,7 +50,7 @@ extension World {
   func circumstances(of group: GroupHistory) -> Set<Circumstance> {
     let facts: [Circumstance.Fact: Bool] = [
       .secondPath: plan.paths > 1,
-      .thirdNode: hosts.indices.count { plan.priority(of: $0) > 0 } > 2,
+      .thirdNode: plan.members.count > 2,
       .quorum: plan.hasQuorum(group.index),
       .etcd: plan.arbiterLoss != nil,
       .drain: plan.drain != nil,

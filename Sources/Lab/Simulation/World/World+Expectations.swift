@@ -114,7 +114,7 @@ extension World {
     }
     guard best, plan.preempt else { return nil }
     // An ineligible node may ask for the group as soon as it is eligible again.
-    if let host = hosts.indices.first(where: { plan.priority(of: $0) > 0 && isHindered(group, on: hosts[$0]) }) {
+    if let host = plan.members.first(where: { isHindered(group, on: hosts[$0]) }) {
       return "\(names([host])) may not hold \(Plan.groupName(group)), though all is well"
     }
     let first: Int = plan.best
