@@ -235,7 +235,7 @@ extension Group {
     guard context.peers[former].isAlive else {
       return context.peers[former].death.map { Reason(death: $0, of: name) } ?? .noMaster
     }
-    if peers[former].isDeaf, let start = context.peers[former].oneWaySince {
+    if peers[former].isDeaf, let start = peers[former].quietSince {
       return .masterDeaf(node: name, for: context.now - start)
     }
     if peers[former].hasRestarted { return .masterRestarted(node: name) }

@@ -40,8 +40,10 @@ extension Group {
 
   private mutating func reviewDeafness(of node: Int, _ pass: inout Pass) {
     guard let start = pass.context.peers[node].oneWaySince, let reception = peers[node].record?.reception else {
+      peers[node].quietSince = nil
       return peers[node].deafUntil = nil
     }
+    peers[node].quietSince = reception.isDeaf || peers[node].isDeaf ? peers[node].quietSince ?? pass.now : nil
     if reception.isDeaf {
       guard peers[node].isDeaf || waitForFrames(on: node, since: start, &pass) == .over else { return }
       if !peers[node].isDeaf { announceAnew(pass.context) }
@@ -65,7 +67,9 @@ extension Group {
       return .pending
     }
     guard settings.supports(.announce) else { return peers[master].record?.unrouted ?? 0 > 0 ? .over : .pending }
-    guard pass.wait(for: .oneWayRival, until: start + max(detection * 2, .seconds(1))) == .pending else { return .over }
+    // The master may have missed this node for long, and received frames until it lost another peer just now.
+    let end: Instant = (peers[master].quietSince ?? start) + max(detection * 2, .seconds(1))
+    guard pass.wait(for: .oneWayRival, until: end) == .pending else { return .over }
     // A master that only misses the heartbeats receives these requests, which shows that it is not deaf.
     pass.emit(.askForOwners(group: id, settings.virtualAddresses))
     pass.wait(for: .oneWayRival, until: pass.now + detection)

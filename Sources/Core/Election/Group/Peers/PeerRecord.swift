@@ -36,6 +36,8 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   /// Whether the peer reports being eligible although the `handover-only` list in force names it. `record` is then
   /// altered to say that the peer awaits the operator.
   private(set) var isOverruled: Bool = false
+  /// Since when the peer, as a master that does not hear this node, has reported that it receives no frames.
+  var quietSince: Instant?
   /// Until when the peer is disregarded as a master, because it receives no frames.
   var deafUntil: Instant?
   var isDeaf: Bool { deafUntil != nil }
