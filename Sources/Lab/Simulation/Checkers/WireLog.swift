@@ -103,7 +103,7 @@ final class WireLog {
       return changes[first...].prefix { $0.time <= period.upperBound }.map(\.interval)
     }
     let longest: Duration = min(Timing(interval: announced.max() ?? .zero).lease, .seconds(3))
-    return world.plan.beats > 1 || world.plan.hasTimeout ? .zero : max(longest - world.timing.lease, .zero)
+    return world.plan.hasTimeout ? .zero : max(longest - world.timing.lease, .zero)
   }
 
   func obituary(_ host: Int, _ world: World) { obituaries[host] = world.now }

@@ -34,7 +34,8 @@ extension World {
     switch attack {
     case .replay:
       // What has not got through yet may count when it does: that would be the network's delay, not a replay.
-      let rhythm = plan.hasWitness ? max(intervals.upperBound, Timing.demandInterval) : intervals.upperBound
+      let announced: Duration = checks.wire.intervals.joined().map(\.interval).reduce(intervals.upperBound, max)
+      let rhythm = plan.hasWitness ? max(announced, Timing.demandInterval) : announced
       let old = now - max(Duration.seconds(3), rhythm * 3).nanoseconds
       // Where one of the hosts has been away, it is not old until they have heard each other again: their clocks say nothing before.
       let choices = network.recordings.filter { recording in
