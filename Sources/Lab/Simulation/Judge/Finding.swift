@@ -89,6 +89,10 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case inTurn = "in-turn"
     case someUnhealthy = "some-unhealthy"
     case handedOver = "handed-over"
+    /// The last handover was reported done while two hosts answered.
+    case contestedHandover = "contested-handover"
+    /// The victim's timeout has adapted to an earlier stall.
+    case grownTimeout = "grown-timeout"
     case onSecond = "on-second"
     case maintenance, draining
     case nodeOff = "node-off"
@@ -97,6 +101,7 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case thirdNode = "third-node"
     case secondPath = "second-path"
     case quorum, etcd, debounce, drain, weight, drop, role, bgp, timeout
+    case peersEither = "peers-either"
     case keepWhenFull = "keep-when-full"
     case noPreempt = "no-preempt"
     case preemptDelay = "preempt-delay"

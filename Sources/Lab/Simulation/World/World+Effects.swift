@@ -118,7 +118,7 @@ extension World {
     case .answer(let request, let answer):
       note("answers request \(request): \(words(answer))", of: host)
       checks.promises.answered(request, self)
-      judge.operators.answered(request, answer)
+      judge.operators.answered(request, answer, self)
     case .keepHandoverOnly, .keepRole, .keepTerm, .keepOwner, .keepInterval, .keepVoters, .keepFiles,
       .keepMaintenance, .keepSharedFailures:
       store(effect, host)
