@@ -99,9 +99,10 @@ final class NodeCheck {
     where group.publicState != woken.publicState || group.handover?.phase != woken.handover?.phase {
       // It may still wait for two round trips that have since become shorter.
       if let alarm = group.alarms.next, alarm.at - time <= .seconds(1) { continue }
+      let wait: String = group.alarms.next.map { " before \($0.alarm), in \(($0.at - time).readable)" } ?? ""
       world.violate(
         "Oversight",
-        "\(Plan.names[host]): \(group.settings.name) has something to do, and nothing wakes it"
+        "\(Plan.names[host]): \(group.settings.name) has something to do, and nothing wakes it\(wait)"
       )
     }
   }
