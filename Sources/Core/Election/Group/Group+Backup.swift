@@ -223,10 +223,10 @@ extension Group {
   }
 
   /// The higher-ranked nodes to wait for. A node that came up after the hook started is left out: it has heard this
-  /// node's claim and lets it finish.
+  /// node's claim and lets it finish. One that still has not reported stays, since the hook may have run for an offer.
   private func contenders(among better: [Contender], _ known: [Contender], isNew: Bool) -> [Contender] {
     guard promotion.permits.hook != nil, !isNew else { return better }
-    return better.filter { one in known.contains { $0.node == one.node && $0.rank != nil } }
+    return better.filter { one in known.contains { $0.node == one.node && ($0.rank != nil || $0 == one) } }
   }
 
   private func takeoverReason(_ context: Context) -> Reason {
