@@ -20,13 +20,16 @@ package struct OutageLedger {
     case released(at: Instant)
   }
 
+  /// The probe that keeps a master's outage going.
+  private enum Culprit {
+    case failingHere(name: String)
+    case failingForPeers(ProbeSpecification)
+  }
+
   private struct Standing {
     var holder: Holder = .unknown
     var outage: (since: Instant, cause: OutageCause)?
-    /// The probe that keeps this master's outage going.
-    var probe: String?
-    /// The probe that keeps it going though only the peers find it failing.
-    var peersProbe: ProbeSpecification?
+    var culprit: Culprit?
     /// Whether this master has reported that the outage goes on.
     var isAnnounced: Bool = false
     /// Whether another master has served all along, so that this node's release is no outage.
@@ -116,7 +119,9 @@ package struct OutageLedger {
     }
     symptoms.shared[group] = probes.isEmpty ? nil : probes
     // Ending an outage at its start withdraws it.
-    if let culprit = standings[group]?.probe, probes.contains(culprit), let since = standings[group]?.outage?.since {
+    if case .failingHere(let culprit)? = standings[group]?.culprit, probes.contains(culprit),
+      let since = standings[group]?.outage?.since
+    {
       end(group, at: since)
     }
   }
@@ -277,7 +282,7 @@ package struct OutageLedger {
     if recovery(of: group) != nil { end(group, at: now) }
     guard standings[group]?.wasCutOff != true else { return standings[group] = Standing() }
     var standing: Standing = standings[group] ?? Standing()
-    (standing.probe, standing.peersProbe) = (nil, nil)
+    standing.culprit = nil
     standing.begin(at: now, OutageCause(reason.origin, isPlanned: reason.isPlanned, "\(reason)"))
     switch reason {
     case .handedOverTo, .givenUp, .ineligible: standing.holder = .released(at: now)
@@ -302,10 +307,9 @@ package struct OutageLedger {
     }
     // The attempts here say nothing of a failure that only the peers see.
     let fault: ProbeFault? = symptoms.deadLink(of: group) == nil ? health.fault : nil
-    let culprit: GroupHealth.Probe? = health.probes.first { $0.specification.name == fault?.name }
-    let failsHere: Bool = culprit?.judgement.state == .failing
-    standings[group]?.probe = failsHere ? fault?.name : nil
-    standings[group]?.peersProbe = failsHere ? nil : culprit?.specification
+    standings[group]?.culprit = health.probes.first { $0.specification.name == fault?.name }.map {
+      $0.judgement.state == .failing ? .failingHere(name: $0.specification.name) : .failingForPeers($0.specification)
+    }
     // A service that has answered again serves, though its probe has not reached `rise`.
     if recovery(of: group) != nil { return end(group, at: now) }
     standings[group]?.begin(at: max(failure.since, since), failure.cause)
@@ -323,21 +327,20 @@ package struct OutageLedger {
 
   /// When the service of a group that is held here began to answer again; nil while it does not.
   private func recovery(of group: String) -> Instant? {
-    standings[group]?.probe.flatMap { recoveries[ProbeName(group: group, probe: $0)] }
+    guard case .failingHere(let name)? = standings[group]?.culprit else { return nil }
+    return recoveries[ProbeName(group: group, probe: name)]
   }
 
   /// When the service began to answer here, if the peers have taken no longer than their `rise` to agree.
   private func recoveryConfirmedByPeers(of group: String, at now: Instant) -> Instant? {
-    guard let probe = standings[group]?.peersProbe, let time = recoveries[ProbeName(group: group, probe: probe.name)]
+    guard case .failingForPeers(let probe)? = standings[group]?.culprit,
+      let time = recoveries[ProbeName(group: group, probe: probe.name)]
     else { return nil }
     return now - time <= probe.interval.scaled(by: 1 + ProbeSchedule.jitter) * probe.rise ? time : nil
   }
 
   private mutating func end(_ group: String, at now: Instant) {
-    defer {
-      standings[group]?.probe = nil
-      standings[group]?.peersProbe = nil
-    }
+    defer { standings[group]?.culprit = nil }
     guard let outage = standings[group]?.outage else { return }
     // An outage that a promotion has just ended began before this node held the group.
     let held: Instant = if case .here(let since)? = standings[group]?.holder { since } else { now }
