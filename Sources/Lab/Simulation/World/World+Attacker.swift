@@ -30,20 +30,25 @@ extension World {
   /// How long an agent takes to read a datagram and find that it means nothing.
   private static let readingTime = Duration.microseconds(10)
 
+  /// The receiver may have missed a change of the sender's interval, so the longest one counts.
+  private func staleAge(ofHeartbeatsFrom host: Int) -> Duration {
+    let announced: Duration = checks.wire.intervals[host].map(\.interval).reduce(intervals.upperBound, max)
+    let rhythm: Duration = plan.hasWitness ? max(announced, Timing.demandInterval) : announced
+    return max(.seconds(3), rhythm * 3)
+  }
+
   private func hostile(_ attack: Command.Attack, _ host: Int) -> Datagram? {
     switch attack {
     case .replay:
       // What has not got through yet may count when it does: that would be the network's delay, not a replay.
-      let announced: Duration = checks.wire.intervals.joined().map(\.interval).reduce(intervals.upperBound, max)
-      let rhythm = plan.hasWitness ? max(announced, Timing.demandInterval) : announced
-      let old = now - max(Duration.seconds(3), rhythm * 3).nanoseconds
+      let old: [Int64] = hosts.indices.map { now - staleAge(ofHeartbeatsFrom: $0).nanoseconds }
       // Where one of the hosts has been away, it is not old until they have heard each other again: their clocks say nothing before.
       let choices = network.recordings.filter { recording in
         let datagram = recording.datagram
         let heardAt = network.ledger(from: datagram.route.from, to: host).lastDelivered ?? .min
         return datagram.route.to == host
           && (recording.isDelivered
-            || datagram.sentAt < old
+            || datagram.sentAt < old[datagram.route.from]
               && max(hosts[datagram.route.from].wokeAt, hosts[host].wokeAt) < min(datagram.sentAt, heardAt))
       }
       guard let choice = choices.randomElement(using: &dice) else { return nil }
