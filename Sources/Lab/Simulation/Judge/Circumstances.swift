@@ -61,7 +61,7 @@ extension World {
       .drop: plan.whenAllFail == .drop,
       .role: plan.followsPrimary,
       .bgp: plan.isRouted,
-      .timeout: plan.beats > 1,
+      .timeout: plan.hasTimeout && plan.beats > 1,
       .peersEither: plan.peers == .either,
       .keepWhenFull: plan.keepsWhenFull,
       .noPreempt: !plan.preempt,
