@@ -90,6 +90,14 @@ struct EffectRunnerTests {
     #expect(loss == (isLate ? .expired : nil))
   }
 
+  @Test("an expired lease stops announcements, and another loss does not", arguments: [false, true])
+  func announcement(hasExpired: Bool) {
+    let announce = Effect.announce(group: WireID(name: "web"), [], isFirst: true)
+    let loss: LeaseLoss = hasExpired ? .expired : .refused("nf_tables: ENOMEM")
+    let (done, _) = run([(Self.open, Self.start), (announce, Self.start)], losing: [Self.open: loss])
+    #expect(done.contains(announce) != hasExpired)
+  }
+
   @Test("an agent that has given everything up may say so, however late it is")
   func withoutLease() {
     let (done, loss) = run([(Self.close, Self.late), (Self.send, Self.late)])
