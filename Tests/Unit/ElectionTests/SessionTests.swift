@@ -80,6 +80,23 @@ final class SessionTests {
     #expect(session.closeCalls.count == 1)
   }
 
+  @Test("a gap is loss, unless this agent was stalled meanwhile", arguments: [30, 127, 128, 500] as [UInt64])
+  func gapInOwnStall(gap: UInt64) {
+    func path(isPrompt: Bool, pause: Duration) -> PathStatistics {
+      var path = PathStatistics()
+      path.record(heartbeat(1, sentAt: .zero), at: at(.zero))
+      path.record(heartbeat(1 + gap, sentAt: pause), at: at(pause), isPrompt: isPrompt)
+      return path
+    }
+    #expect(path(isPrompt: true, pause: .seconds(3)).lossInward > 0.9)
+    #expect(path(isPrompt: false, pause: .milliseconds(100)).lossInward > 0.9)
+    var stalled = path(isPrompt: false, pause: .seconds(3))
+    // The skipped heartbeats neither vouch for the path nor become replays.
+    #expect(stalled.lossInward == 0 && stalled.challengeFailure > 0.5 && stalled.isFresh(gap))
+    stalled.record(heartbeat(5 + gap, sentAt: .seconds(4)), at: at(.seconds(4)))
+    #expect(stalled.lossInward >= 0.5)
+  }
+
   @Test("the worst close call is forgotten after two windows")
   func forgottenCloseCalls() {
     var calls = CloseCalls()

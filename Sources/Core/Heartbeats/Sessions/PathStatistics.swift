@@ -6,6 +6,7 @@
 // reordered), and a change in the path's quality shows at once.
 
 import Base
+import Settings
 
 /// The receiving side of one path, and what the peer reported of the other direction.
 package struct PathStatistics: Hashable, Codable, Sendable {
@@ -30,6 +31,9 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   /// arrived.
   private var history: UInt128 = 0
   private var historyCount = 0
+  /// The bits of `history` that were skipped while this agent was stalled. Those heartbeats may have arrived and gone
+  /// stale in the socket, so they count neither as lost nor as received.
+  private var unread: UInt128 = 0
 
   /// Creates a path on which nothing has been received. Outgoing sequence numbers continue after `lastSent`.
   package init(lastSent: UInt64 = 0) { self.lastSent = lastSent }
@@ -70,12 +74,13 @@ package struct PathStatistics: Hashable, Codable, Sendable {
     historyCount = min(historyCount + Int(min(gap, 128)), 128)
     highestSequence = heartbeat.sequence
     let pause = lastHeard.map { now - $0 } ?? .zero
+    let interval: Duration = .microseconds(Int64(max(heartbeat.interval, 1)))
+    unread <<= gap
+    if !isPrompt, pause > Timing(interval: interval).lease { unread |= ~(UInt128.max << gap) & ~1 }
     lastHeard = now
     lastSentAt = isPrompt ? heartbeat.sentAt : 0
     lossOutward = Double(heartbeat.loss) / 255
-    if isPrompt, let measured = heartbeat.roundTrip(at: now) {
-      sample(measured, after: pause / .microseconds(Int64(max(heartbeat.interval, 1))))
-    }
+    if isPrompt, let measured = heartbeat.roundTrip(at: now) { sample(measured, after: pause / interval) }
   }
 
   /// Adds a round-trip sample. `intervals` is the number of heartbeat intervals since the previous heartbeat.
@@ -102,17 +107,19 @@ package struct PathStatistics: Hashable, Codable, Sendable {
     self.size = size
   }
 
-  /// The share of the peer's last heartbeats that did not arrive, 0 to 1.
-  package var lossInward: Double {
-    historyCount == 0 ? 0 : Double(historyCount - history.nonzeroBitCount) / Double(historyCount)
+  /// Returns how many of the peer's last `count` heartbeats did not arrive.
+  private func lost(ofLast count: Int) -> Double {
+    Double((~(history | unread | UInt128.max << count)).nonzeroBitCount)
   }
 
+  /// The number of the peer's last heartbeats that are known to be lost or received.
+  private var observed: Double { lost(ofLast: historyCount) + Double(history.nonzeroBitCount) }
+
+  /// The share of the peer's last heartbeats that did not arrive, 0 to 1.
+  package var lossInward: Double { lost(ofLast: historyCount) / max(observed, 1) }
+
   /// The share of the peer's last 16 heartbeats that did not arrive, which shows a burst of loss at once.
-  private var recentLoss: Double {
-    guard historyCount >= Self.recent else { return 0 }
-    let arrived = (history & (1 << UInt128(Self.recent) - 1)).nonzeroBitCount
-    return Double(Self.recent - arrived) / Double(Self.recent)
-  }
+  private var recentLoss: Double { historyCount < Self.recent ? 0 : lost(ofLast: Self.recent) / Double(Self.recent) }
 
   /// The number of heartbeats that `recentLoss` covers, chosen so that a single loss does not delay failure detection.
   private static let recent = 16
@@ -121,10 +128,9 @@ package struct PathStatistics: Hashable, Codable, Sendable {
   /// arrivals are added to the observations (Agresti and Coull 1998), so that a short history does not look perfect. If
   /// the loss among the last few heartbeats is higher, it counts instead, so the estimate rises fast and falls slowly.
   package var challengeFailure: Double {
-    let lost = Double(historyCount - history.nonzeroBitCount)
-    let inward = max((lost + 2) / (Double(historyCount) + 4), recentLoss)
+    let inward: Double = max((lost(ofLast: historyCount) + 2) / (observed + 4), recentLoss)
     // Loss is mostly symmetric, and the peer's report is a heartbeat behind.
-    let outward = max(lossOutward, 2 / (Double(historyCount) + 4), recentLoss)
+    let outward: Double = max(lossOutward, 2 / (observed + 4), recentLoss)
     return 1 - (1 - inward) * (1 - outward)
   }
 }
