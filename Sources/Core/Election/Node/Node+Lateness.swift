@@ -40,12 +40,6 @@ extension Node {
     }
   }
 
-  /// Returns the recent stalls of the named peer and of this host, either of which can explain a probe's timeout.
-  func absences(of name: String?, at now: Instant) -> [Absence] {
-    let peer: PeerSession? = name.flatMap(session(named:))
-    return (peer?.absences(pace: settings.interval, at: now) ?? []) + (health.lastAbsence.map { [$0] } ?? [])
-  }
-
   /// A late agent promotes nothing for one detection time, and restarts its peers' timeouts.
   mutating func holdDown(at now: Instant) {
     let pausedAt: Instant? = health.holdDown(for: timing.detectionTime(), at: now)

@@ -13,9 +13,15 @@ extension Node {
     _ turn: inout Turn
   ) {
     guard let index = index(of: id) else { return }
-    // No verdict is kept on a dead peer's service, so each result would be logged as a new one.
-    if let node, let peer = session(named: node), case .dead = peer.liveness { return }
-    let absences: [Absence] = result.outcome.isSuccess ? [] : absences(of: node, at: turn.now)
+    let peer: PeerSession? = node.flatMap(session(named:))
+    if let peer, let probe = settings.groups[index].probes.first(where: { $0.name == name }),
+      !counts(result, of: probe, on: peer, at: turn.now)
+    {
+      return
+    }
+    let absences: [Absence] =
+      result.outcome.isSuccess
+      ? [] : [peer?.lastAbsence(pace: settings.interval), health.lastAbsence].compactMap(\.self)
     if node == nil, groups[index].primary.probes.contains(name) {
       return update([index], &turn) { $0.note(result, ofRoleProbe: name, despite: absences, &$1) }
     }
@@ -31,6 +37,19 @@ extension Node {
       &turn.outbox
     )
     if change == .changed { update([index], &turn) }
+  }
+
+  /// Whether a result says anything about a peer's service. A verdict that is formed while the peer is silent would
+  /// reach it just as it is back, and make a hiccup a failure of its service.
+  private func counts(_ result: ProbeResult, of probe: ProbeSpecification, on peer: PeerSession, at now: Instant)
+    -> Bool
+  {
+    switch peer.liveness {
+    case .dead: false
+    case .unheard: result.outcome.isSuccess
+    case .alive, .suspect:
+      peer.currentAbsence(pace: settings.interval, at: now)?.explains(result, of: probe, at: now) != true
+    }
   }
 
   func session(named name: String) -> PeerSession? { sessions.first { settingsIndex.members.names[$0.node] == name } }

@@ -242,10 +242,14 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// The fraction by which the peer's clock runs faster than the local one; nil while that is unknown.
   package var clockDrift: Double? { clockLead?.rates?.drift }
 
-  /// Returns the peer's current silence and its latest long silence, each minus the regular time between heartbeats.
-  package func absences(pace: Duration, at now: Instant) -> [Absence] {
-    let gaps: [Absence?] = [lastHeard.map { Absence(length: now - $0, until: now) }, lastGap]
-    return gaps.compactMap { $0.map { Absence(length: $0.length - (isOnDemand ? rhythm : pace), until: $0.until) } }
+  /// Returns the peer's current silence, minus the regular time between heartbeats.
+  package func currentAbsence(pace: Duration, at now: Instant) -> Absence? {
+    lastHeard.map { Absence(length: now - $0 - (isOnDemand ? rhythm : pace), until: now) }
+  }
+
+  /// Returns the peer's latest long silence that has ended, minus the regular time between heartbeats.
+  package func lastAbsence(pace: Duration) -> Absence? {
+    lastGap.map { Absence(length: $0.length - (isOnDemand ? rhythm : pace), until: $0.until) }
   }
 
   /// Begins to compare the clocks anew, after this host stood still.
