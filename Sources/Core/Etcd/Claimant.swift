@@ -56,7 +56,7 @@ package struct Claimant: Hashable, Sendable {
 
   private struct Lease: Hashable, Sendable {
     let id: UInt64
-    let askedAt: Instant
+    var renewsAt: Instant
   }
 
   private let identity: Identity
@@ -110,7 +110,7 @@ package struct Claimant: Hashable, Sendable {
     case (.lease(let askedAt), .lease(let id, let span)):
       let item = ArbiterNews.lease(id, since: askedAt, for: span)
       if span > .zero, lease?.id != id || newLease != nil { newLease = item } else { news.append(item) }
-      lease = span > .zero ? Lease(id: id, askedAt: askedAt) : nil
+      lease = span > .zero ? Lease(id: id, renewsAt: askedAt + identity.span / 4) : nil
       if lease == nil { told = [:] }
     case (.read, .entries(let entries)):
       records = Record.all(in: entries, under: identity.prefix)
@@ -133,6 +133,8 @@ package struct Claimant: Hashable, Sendable {
     default:
       // A failed request may have been applied, or may still be.
       (records, readAt, triedAt) = (nil, nil, nil)
+      // A write also fails if the lease has expired while this host was paused, which only a renewal reveals.
+      if task != .read { lease?.renewsAt = now }
       // Simultaneous failures count once.
       guard resumesAt == nil else { return }
       pause = min(max(pause * 2, .milliseconds(10)), Self.longestPause)
@@ -149,7 +151,7 @@ package struct Claimant: Hashable, Sendable {
   /// When `advance` is wanted at the latest; nil while only an answer could lead to anything.
   package var nextDeadline: Instant? {
     if let resumesAt { return resumesAt }
-    let renewal = isAsking(for: .lease) ? nil : lease.map { $0.askedAt + identity.span / 4 }
+    let renewal = isAsking(for: .lease) ? nil : lease?.renewsAt
     let reading = isAsking(for: .read) ? nil : readAt.map { $0 + rhythm }
     return [renewal, reading].compactMap(\.self).min()
   }
@@ -199,7 +201,7 @@ package struct Claimant: Hashable, Sendable {
 
   private mutating func keepLease(_ now: Instant, _ orders: inout [Order]) {
     if let lease {
-      guard now - lease.askedAt >= identity.span / 4 else { return }
+      guard now >= lease.renewsAt else { return }
       order(.renew(lease: lease.id), .lease(askedAt: now), &orders)
     } else {
       order(.begin(identity.span), .lease(askedAt: now), &orders)
