@@ -12,6 +12,8 @@ struct Ownership: Hashable, Codable, Sendable {
     let ownerName: String
     let since: Instant
     let deadline: Instant
+    /// Whether this node took the group back although it was in maintenance already.
+    let beganInMaintenance: Bool
     /// The deadline for the owner to request the group, once it is heard again.
     var graceEnds: Instant?
   }
@@ -114,7 +116,12 @@ struct Ownership: Hashable, Codable, Sendable {
       let owner = claimants.first(where: { Self.mayReturn($0, peers, pass.context) })
     else { return record.owner = .here }
     record.owner = .peer(pass.context.ids[owner])
-    tenure = Tenure(ownerName: pass.context.names[owner], since: pass.now, deadline: pass.now + time)
+    tenure = Tenure(
+      ownerName: pass.context.names[owner],
+      since: pass.now,
+      deadline: pass.now + time,
+      beganInMaintenance: pass.context.isInMaintenance
+    )
     pass.journal(.rideThrough(group: settings.name, node: pass.context.names[owner], .began(time)))
   }
 
@@ -135,7 +142,7 @@ struct Ownership: Hashable, Codable, Sendable {
     return .ineligible(record.reason)
   }
 
-  /// Makes this stand-in the owner if the time is up, the owner will not return or this node is in maintenance.
+  /// Makes this stand-in the owner if the time is up, the owner will not return or this node enters maintenance.
   ///
   /// - Parameter offeredTo: The node to which the group is being handed over.
   mutating func reviewTenure(offeredTo: Int?, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
@@ -148,7 +155,7 @@ struct Ownership: Hashable, Codable, Sendable {
       let refusal: RideThroughStep.Refusal = Self.refusal(of: owner, peers, pass.context)
       return makeFinal(.declined(refusal), settings, &pass)
     }
-    guard !pass.context.isInMaintenance else { return makeFinal(.moved, settings, &pass) }
+    if pass.context.isInMaintenance, !current.beganInMaintenance { return makeFinal(.moved, settings, &pass) }
     if current.graceEnds == nil, pass.now < current.deadline, pass.context.peers[owner].isAlive, !peers[owner].isDeaf {
       let wait: Duration = Self.grace(pass.context) + (peers[owner].hasRestarted ? Self.muteness(settings) : .zero)
       current.graceEnds = max(current.deadline, pass.now + wait)
