@@ -62,7 +62,6 @@ extension World {
       .role: plan.followsPrimary,
       .bgp: plan.isRouted,
       .timeout: plan.hasTimeout && plan.beats > 1,
-      .peersEither: plan.peers == .either,
       .keepWhenFull: plan.keepsWhenFull,
       .noPreempt: !plan.preempt,
       .preemptDelay: plan.preemptDelay > .zero,

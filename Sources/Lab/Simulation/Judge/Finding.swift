@@ -101,7 +101,6 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case thirdNode = "third-node"
     case secondPath = "second-path"
     case quorum, etcd, debounce, drain, weight, drop, role, bgp, timeout
-    case peersEither = "peers-either"
     case keepWhenFull = "keep-when-full"
     case noPreempt = "no-preempt"
     case preemptDelay = "preempt-delay"
