@@ -62,7 +62,9 @@ final class WireLog {
 
   func willApply(_ command: Command, _ world: World) {
     switch command {
-    case .stop(let host): stoppedAt[host] = world.now
+    // A signal that finds no process does not stop one that starts in the same instant.
+    case .stop(let host) where world.hosts[host].agent != nil || world.hosts[host].guardian != nil:
+      stoppedAt[host] = world.now
     case .probe(let host, _, _, _, _), .load(let host, _): serviceChangedAt[host] = world.now
     case .link(let host, _, _): linkChangedAt[host] = world.now
     case .calm:
