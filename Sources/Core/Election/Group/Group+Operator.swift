@@ -186,9 +186,10 @@ extension Group {
     switch election {
     case .native:
       let target: String = pass.context.names[request.target]
+      // A former master reports its old term until its kernel has removed the VIPs.
       let isDone: Bool =
         request.target == pass.here
-        ? isHolding : !isMaster && peers.report(of: request.target, pass.context)?.state == .master
+        ? isHolding : !isMaster && peers.newest(of: peers.masters(pass.context)) == request.target
       // A forced handover is complete only once the target has heard of it, even if the target is master already.
       let isHeard: Bool =
         !request.isForced || request.target == pass.here
