@@ -45,7 +45,7 @@ extension Group {
     var holding: Mastership.Holding = former
     let isAnnounced: Bool = settings.supports(.announce)
     // This node may be the one that is cut off, and without ride-through it resets every client that it draws away.
-    if pass.now >= holding.announcements.next, !holding.announcements.isFirst, isAnnounced,
+    if pass.now >= holding.announcements.next, holding.reminders.hasAnnounced, isAnnounced,
       settings.rideThrough == .zero, state.mastership?.isUnwitnessed == true,
       holding.reminders.askPeers(settings, &peers, &pass) == .pending
     {

@@ -11,6 +11,8 @@ struct Reminders: Hashable, Codable, Sendable {
 
   private static let duration: Duration = .seconds(600)
 
+  var hasAnnounced: Bool { announcedAt != nil }
+
   mutating func noteAnnouncement(at now: Instant) { (announcedAt, askedAt) = (now, nil) }
 
   /// Returns `.over` when an extra announcement is due. The interval is a tenth of the peer's silence, and at least 1
