@@ -79,7 +79,7 @@ struct GroupHistory {
   fileprivate init(_ index: Int, printed: ConfigurationReport.Group, _ world: World) {
     (self.index, self.printed) = (index, printed)
     home = Moment(of: index, lastServer: nil, world).server
-    isHandedOver = home != nil && world.judge.operators.targets[index] == home
+    isHandedOver = home.map { world.judge.operators.hasHanded(index, to: $0) } ?? false
     (starts, lastServer) = (world.hosts.map(\.startedAt), home)
     if index == 0 { world.waitingClients.keepServed(by: home) }
     if let home { world.connect(to: index, on: home, for: .seconds(86_400)) }
