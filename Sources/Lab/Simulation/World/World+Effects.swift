@@ -114,9 +114,7 @@ extension World {
     case .notifyHook(let group, let change): notifyHook(of: change, group, host)
     case .cancelHook(let group, _): note("\(name(of: group)): cancels the hook that it runs", of: host)
     case .runHook(let group, let operation, let hook, _): runHook(hook, group, operation, host)
-    case .journal(let event):
-      judge.operators.note(event, on: host, plan)
-      journal(event, host)
+    case .journal(let event): journal(event, host)
     case .answer(let request, let answer):
       note("answers request \(request): \(words(answer))", of: host)
       checks.promises.answered(request, self)

@@ -6,6 +6,7 @@ import Outages
 
 extension World {
   func journal(_ event: Event, _ host: Int) {
+    judge.operators.note(event, on: host, plan)
     note(text(of: event), of: host)
     judge.history?.record(event, of: host, self)
     if case .addressFault = event { measureSilences(of: host) }
