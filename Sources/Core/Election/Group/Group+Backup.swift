@@ -84,9 +84,10 @@ extension Group {
   private mutating func reviewContest(isNew: Bool, _ pass: inout Pass) {
     guard var backup = state.backup, let start = backup.masterlessSince else { return }
     let goesFirst: Bool = isDraining || precedence(pass.context) != nil
-    // Even a node that goes first waits for a peer that has not reported, since that one may be master.
-    let better: [Contender] =
-      peers.contenders(above: ownRank(pass.context), in: settings, pass.context).filter { !goesFirst || $0.rank == nil }
+    // The pre-vote skips a peer that has never reported. It may be master, so even a node that goes first waits for it.
+    let better: [Contender] = peers.contenders(above: ownRank(pass.context), in: settings, pass.context).filter {
+      !goesFirst || !peers[$0.node].knowsGroup(pass.context.peers[$0.node])
+    }
     // The time in which this node could not have taken over itself does not count as waiting for others.
     backup.electableSince = hearsMajority(pass.context) ? backup.electableSince ?? pass.now : nil
     let waitingSince: Instant = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? pass.now)
