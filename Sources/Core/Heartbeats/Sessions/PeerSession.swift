@@ -244,12 +244,16 @@ package struct PeerSession: Hashable, Codable, Sendable {
 
   /// Returns the peer's current silence, minus the regular time between heartbeats.
   package func currentAbsence(pace: Duration, at now: Instant) -> Absence? {
-    lastHeard.map { Absence(length: now - $0 - (isOnDemand ? rhythm : pace), until: now) }
+    lastHeard.map { absence(in: now - $0, until: now, pace: pace) }
   }
 
   /// Returns the peer's latest long silence that has ended, minus the regular time between heartbeats.
   package func lastAbsence(pace: Duration) -> Absence? {
-    lastGap.map { Absence(length: $0.length - (isOnDemand ? rhythm : pace), until: $0.until) }
+    lastGap.map { absence(in: $0.length, until: $0.until, pace: pace) }
+  }
+
+  private func absence(in silence: Duration, until end: Instant, pace: Duration) -> Absence {
+    Absence(length: silence - (isOnDemand ? rhythm : pace), until: end)
   }
 
   /// Begins to compare the clocks anew, after this host stood still.
