@@ -6,30 +6,34 @@ import Election
 struct Operators {
   private(set) var inMaintenance: Set<Int> = []
   private var requests: [UInt64: Int] = [:]
+  private var unanswered: Set<UInt64> = []
   /// The host that each group was last handed to.
   private var targets: [Int: Int] = [:]
-  /// The host that last accepted each group in a manual handover. The operator's agent may have died before it answered.
-  private var acceptors: [Int: Int] = [:]
   /// The groups that had two masters when their last handover was reported done.
   private(set) var contested: Set<Int> = []
 
   func hasAsked(for group: Int) -> Bool { requests.values.contains(group) }
 
-  func hasHanded(_ group: Int, to host: Int) -> Bool { targets[group] == host || acceptors[group] == host }
+  func hasHanded(_ group: Int, to host: Int) -> Bool { targets[group] == host }
 
-  mutating func asked(_ request: UInt64, for group: Int) { requests[request] = group }
+  mutating func asked(_ request: UInt64, for group: Int) {
+    requests[request] = group
+    unanswered.insert(request)
+  }
 
   mutating func answered(_ request: UInt64, _ answer: HandoverAnswer, _ world: World) {
+    unanswered.remove(request)
     guard case .done(let master) = answer, let group = requests[request] else { return }
     targets[group] = Plan.names.firstIndex(of: master)
     if world.answering(group: group).count > 1 { contested.insert(group) } else { contested.remove(group) }
   }
 
+  /// Counts a handover that still lacks its answer, since the operator's agent may die before it gives one.
   mutating func note(_ event: Event, on host: Int, _ plan: Plan) {
     guard case .transition(let name, _, .master, _, .handedOverBy(_, .operator, _)) = event,
-      let group = plan.position(of: name), hasAsked(for: group)
+      let group = plan.position(of: name), unanswered.contains(where: { requests[$0] == group })
     else { return }
-    acceptors[group] = host
+    targets[group] = host
   }
 
   mutating func note(_ command: Command) {
