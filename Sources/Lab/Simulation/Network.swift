@@ -48,6 +48,8 @@ package struct Weather: Hashable, Sendable {
 struct Ledger: Hashable {
   /// When something last got through; the first attempt counts, for there was no silence before.
   var lastDelivered: Int64?
+  /// When something last arrived, even late from a full queue.
+  var lastArrived: Int64?
   /// How many were ever lost, and how many the other way when something last got through.
   var totalLosses = 0
   var lossesBack = 0

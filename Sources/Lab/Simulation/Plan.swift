@@ -106,6 +106,8 @@ package struct Plan: Hashable, Sendable {
 
   /// How long a hook may take.
   package static let hookTimeout = Duration.milliseconds(400)
+  /// How long after a hook the manual lets a service fail without consequence.
+  static let hookGrace: Duration = .seconds(3)
 
   /// A group's name.
   package static func groupName(_ index: Int) -> String { index == 0 ? "web" : "web\(index)" }

@@ -120,9 +120,8 @@ final class OutageCheck {
       else { return }
       var verdict = probe.errorVerdict + (probe.askers?.delay ?? .zero)
       // A failure just after a hook has a grace. Docs/Design/Election.md#a-hook-that-restarts-the-service
-      let grace: Duration = .seconds(3)
       let lastHook: Int64? = world.judge.hooks.last { $0.host == host }?.time.upperBound
-      if let lastHook, world.now <= lastHook + grace.nanoseconds { verdict += grace }
+      if let lastHook, world.now <= lastHook + Plan.hookGrace.nanoseconds { verdict += Plan.hookGrace }
       // Successor and master probe afresh, and the question or the answer may be overtaken and repeated.
       if case .weight = probe.specification.consequence { verdict += World.freshProbeTime * 2 + .milliseconds(21) }
       switch effect {

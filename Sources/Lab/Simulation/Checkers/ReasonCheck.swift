@@ -155,7 +155,7 @@ final class ReasonCheck {
     case .peersHeard:
       let unheard = world.hosts.indices.first { peer in
         peer != host && state.plan.priority(of: peer) > 0
-          && world.network.ledger(from: peer, to: host).lastDelivered ?? .min < state.startedAt
+          && world.network.ledger(from: peer, to: host).lastArrived ?? .min < state.startedAt
       }
       return unheard.map { "nothing of \(Plan.names[$0]) has arrived" }
     case .listened:

@@ -21,7 +21,9 @@ extension Incident {
       .stalling: fault.hasStalls,
       .network: kind.port != nil,
       .probed: kind.failsProbe,
-      .afterHook: world.judge.hooks.contains { $0.host == host && world.now <= $0.time.upperBound + 3_000_000_000 },
+      .afterHook: world.judge.hooks.contains {
+        $0.host == host && world.now <= $0.time.upperBound + Plan.hookGrace.nanoseconds
+      },
       .overlapping: recent.contains { $0.host != host },
       .relapse: recent.contains { $0.host == host },
       .master: host == group.lastServer,
