@@ -165,24 +165,25 @@ extension Group {
     // This node has voted for another candidate, which may have voted for this one, so it backs off to break the tie. A
     // node that has just started has no vote to give yet.
     if let holder = voting.promisedTo, holder != pass.here {
-      withdraw(requestOf: start, &pass)
+      withdraw(requestOf: start, quorum.voteTiming, &pass)
       return .pending
     }
     let count: Voting.Count = voting.count(since: start, peers, quorum, pass.context)
     if count.isMajority { return .over }
     if count.open > 0 { peers.request.send(&pass) }
-    if quorum.arbiterVotes > 0, count.isUnwinnable { askArbiter(in: term, &pass) }
+    if quorum.arbiterVotes > 0, count.isUnwinnable || quorum.voteTiming.isTooDistant { askArbiter(in: term, &pass) }
     promotion.permits.isRefused = count.isRefused
-    if count.isRefused, count.isUnwinnable { withdraw(requestOf: start, &pass) }
+    if count.isRefused, count.isUnwinnable { withdraw(requestOf: start, quorum.voteTiming, &pass) }
     return .pending
   }
 
-  /// Returns the votes after a detection time without a majority, since the vote may be split. Each node backs off for
-  /// a different time, so the first to try again gets all votes.
-  private mutating func withdraw(requestOf start: Instant, _ pass: inout Pass) {
-    let detection: Duration = pass.context.timing.detectionTime()
-    if handover?.phase == .ready || pass.wait(for: .vote, until: start + detection) == .pending { return }
-    let end: Instant = pass.now + detection * (pass.here + 1)
+  /// Returns the votes after a round without a majority, since the vote may be split. Each node backs off for a
+  /// different time, so the first to try again gets all votes.
+  private mutating func withdraw(requestOf start: Instant, _ votes: VoteTiming, _ pass: inout Pass) {
+    // A rival needs one round trip to free its vote and another to grant it.
+    let round: Duration = max(pass.context.timing.detectionTime(), votes.roundTrip * 2)
+    if handover?.phase == .ready || pass.wait(for: .vote, until: start + round) == .pending { return }
+    let end: Instant = pass.now + round * (pass.here + 1)
     promotion.permits.withdraw(until: end, &pass)
     voting.releaseArbiter()
     reviewVote(&pass)

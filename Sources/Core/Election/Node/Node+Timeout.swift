@@ -74,8 +74,10 @@ extension Node {
   /// Returns the round trip to a voter if it is too long for an election under the configured timeout.
   private func voteDelay(of session: PeerSession) -> Duration? {
     guard settingsIndex.hasQuorum, let roundTrip = session.usualRoundTrip else { return nil }
-    return roundTrip * 4 > settings.timing.lease * 3 ? roundTrip : nil
+    return isLate(roundTrip) ? roundTrip : nil
   }
+
+  private func isLate(_ answer: Duration) -> Bool { answer * 4 > settings.timing.lease * 3 }
 
   /// Whether this node needs a peer's vote, because too few of the other voters answer in time.
   private func lacksMajority(without index: Int, at now: Instant) -> Bool {
@@ -83,7 +85,8 @@ extension Node {
     let others: Int = sessions.indices.count { other in
       other != index && sessions[other].isTwoWay && voteDelay(of: sessions[other]) == nil
     }
-    let hasArbiter: Bool = quorumState.arbiter.lease.map { now < $0.ends } ?? false
+    let hasArbiter: Bool =
+      quorumState.arbiter.lease.map { now < $0.ends && !isLate(quorumState.arbiter.latency) } ?? false
     return 1 + others + (hasArbiter ? arbiterVotes : 0) < settings.majority
   }
 

@@ -35,6 +35,9 @@ struct VoteTiming: Hashable, Sendable {
   /// Whether the voters are so far away that the next vote request may be due before the last one is answered.
   var isDistant: Bool { roundTrip * 2 > pace }
 
+  /// Whether a node's vote may be too old for a promotion by the time it arrives.
+  var isTooDistant: Bool { roundTrip > oldestVote }
+
   /// The time after a successful vote request within which the next must be sent, so that a node or else the arbiter
   /// answers before the quorum lease expires.
   private var window: Duration { window(after: roundTrip + arbiterLatency) }
