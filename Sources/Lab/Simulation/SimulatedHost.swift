@@ -190,6 +190,8 @@ final class SimulatedHost {
   var floodEnds: Int64 = .min / 2
   /// When the agent last did not run, for a while or for good.
   var lastUnattended: Int64 = .min / 2
+  /// When its agents were killed.
+  var crashes: [Int64] = []
   /// The agent is in the middle of a long stall.
   var isAway = false
   /// When the host last woke up from a suspension.

@@ -13,6 +13,7 @@ extension Incident {
       world.judge.history?.incidents.filter { $0.order == nil && !$0.kind.isHarmless && $0.ended ?? .max > recently }
       ?? []
     let victims: [Int] = world.judge.history?.incidents.map(\.host) ?? []
+    let lastFiveMinutes: Range<Int64> = world.now - Duration.seconds(300).nanoseconds..<world.now
     let facts: [Circumstance.Fact: Bool] = [
       .long: fault.span > GroupSettings.defaultRideThrough,
       .brief: fault.span <= plan.interval * 5,
@@ -38,6 +39,7 @@ extension Incident {
       .handedOver: group.isHandedOver,
       .contestedHandover: world.judge.operators.contested.contains(group.index),
       .grownTimeout: world.checks.wire.intervals[host].last?.interval ?? .zero > plan.interval,
+      .crashLoop: world.hosts[host].crashes.count(where: lastFiveMinutes.contains) >= 2,
       .onSecond: group.lastServer != plan.best,
       .maintenance: !world.judge.operators.inMaintenance.isEmpty,
       .draining: !drainers.isEmpty,

@@ -93,6 +93,8 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case contestedHandover = "contested-handover"
     /// The victim's timeout has adapted to an earlier stall.
     case grownTimeout = "grown-timeout"
+    /// The victim's agent has already died twice in five minutes.
+    case crashLoop = "crash-loop"
     case onSecond = "on-second"
     case maintenance, draining
     case nodeOff = "node-off"

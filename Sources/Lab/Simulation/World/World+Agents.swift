@@ -71,10 +71,10 @@ extension World {
       if !datagram.isHostile, !datagram.isDamaged { noteLoss(from: from, to: to, sentAt: datagram.sentAt) }
       return
     }
-    if !datagram.isHostile, !datagram.isDamaged { network.changeLedger(from: from, to: to) { $0.lastArrived = now } }
     // Only the first copy counts with the node, and so with the ledger.
-    if !datagram.isHostile, !datagram.isDamaged, !datagram.isQueued, !network.isDelivered(datagram) {
-      noteDelivery(from: from, to: to)
+    if !datagram.isHostile, !datagram.isDamaged, !network.isDelivered(datagram) {
+      network.changeLedger(from: from, to: to) { $0.lastArrived = now }
+      if !datagram.isQueued { noteDelivery(from: from, to: to) }
     }
     guard hosts[to].isPowered, !hosts[to].isAsleep else { return }
     give(.datagram(datagram), to: to)
