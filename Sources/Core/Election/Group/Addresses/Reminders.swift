@@ -33,12 +33,16 @@ struct Reminders: Hashable, Codable, Sendable {
   /// Returns `.over` once the silent peers have had time to answer. If the network has just healed, another master is
   /// then heard before this node draws its clients away.
   mutating func askPeers(_ settings: GroupSettings, _ peers: inout PeerTable, _ pass: inout Pass) -> Wait {
-    guard askedAt != nil || peers.latestSilence(in: settings, pass.context) != nil else { return .over }
+    // The first heartbeat after a silence may be about other groups.
+    let lacksReport: Bool = peers.lacksReport(pass.context) { _, peer, _ in peer.record == nil }
+    guard askedAt != nil || lacksReport || peers.latestSilence(in: settings, pass.context) != nil else { return .over }
     let asked: Instant = askedAt ?? pass.now
     if askedAt == nil {
       (askedAt, peers.request.isDue) = (asked, true)
       pass.tellPeers()
     }
-    return pass.wait(for: .announcement, until: asked + Timing.catchUp + pass.context.roundTrip * 3)
+    // Two masters need another exchange of reports to settle which of them yields.
+    let wait: Duration = peers.knowsOtherMaster(of: settings, pass.context) ? Timing.echo : Timing.catchUp
+    return pass.wait(for: .announcement, until: asked + wait + pass.context.roundTrip * 3)
   }
 }
