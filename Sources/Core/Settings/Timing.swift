@@ -106,6 +106,11 @@ package struct Timing: Hashable, Codable, Sendable {
   /// An agent that was later than this reads queued heartbeats for this long before it takes a group over.
   package static let catchUp: Duration = .milliseconds(5)
 
+  /// How often an agent's own stalls may restart one wait. Without a limit, a busy host would never take over.
+  package static let mostRestarts: Int = 2
+  /// For how long an agent's own stalls may prolong the wait for an answer.
+  package static let stallGrace: Duration = .seconds(3)
+
   /// How long to wait for a new master that its predecessor has announced. This covers a slow agent's heartbeat, or two
   /// lost heartbeats.
   package static let handoverTimeout: Duration = candidacy * 4

@@ -30,6 +30,8 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
     package var hasStopped = false
     /// A master that this host outranks, and when it was last heard.
     package var lesser: Lesser?
+    /// How often stalls of this host have restarted the master-down timer.
+    var restarts: Int = 0
 
     package struct Lesser: Hashable, Codable, Sendable {
       package let address: IPAddress
@@ -61,6 +63,14 @@ package struct VirtualRouter: Hashable, Codable, Sendable {
     if case .backup(let backup) = state { former = backup }
     state = .backup(
       Backup(master: former?.master, silentSince: now, interval: former?.interval ?? settings.interval)
+    )
+  }
+
+  /// Restarts a backup's master-down timer after a stall of this host, which may have missed advertisements.
+  package mutating func noteStall(at now: Instant, mostRestarts: Int) {
+    guard case .backup(let former) = state, former.restarts < mostRestarts else { return }
+    state = .backup(
+      Backup(master: former.master, silentSince: now, interval: former.interval, restarts: former.restarts + 1)
     )
   }
 

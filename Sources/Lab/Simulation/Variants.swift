@@ -22,7 +22,8 @@ package struct Variants: Sendable {
     return scenarios
   }
 
-  package static let all: [Variants] = starts + deaths + losses + hangs + handovers + changes + [oneWayCuts]
+  package static let all: [Variants] =
+    starts + deaths + busyStandbys + losses + hangs + handovers + changes + [oneWayCuts]
 
   private static let pair: String = "start a\nstart b\nadvance 3s\nmark\n"
   private static let three: String = "start a\nstart b\nstart c\nadvance 3s\nmark\n"
@@ -63,6 +64,40 @@ package struct Variants: Sendable {
     },
     Variants("a backup whose timers are always late finds a dead master, and no living one dead", 6) {
       "\(pair)late b \($0 * 10)ms\nadvance 15s\nexpect quiet\npoweroff a\nadvance 2s\nexpect web on b"
+    },
+  ]
+
+  /// A history in which b stalls again and again before and after `event`, and must then have the group.
+  private static func whileStalling(_ event: String, _ number: UInt64) -> String {
+    let (stall, period): (Int, Int) = [(150, 200), (200, 390), (300, 450), (400, 500)][Int(number % 4)]
+    let stalls = String(repeating: "pause b \(stall)ms\nadvance \(period)ms\n", count: 4000 / period)
+    return "\(stalls)\(event)\n\(stalls)expect web on b"
+  }
+
+  private static let busyStandbys: [Variants] = [
+    Variants("a standby that keeps stalling replaces a master whose timeout has grown", 8) {
+      "\(pair)pause a 500ms\nadvance 3s\n" + whileStalling("poweroff a", $0)
+    },
+    Variants("a standby that keeps stalling gets through its hook and its slow kernel", 8) {
+      "hooks on\n\(pair)hooks b quick 100ms\nkernel b slow 100ms\n" + whileStalling("stop a", $0)
+    },
+    Variants("a standby that begins to stall as the master dies takes over between two stalls", 4) {
+      let stalls = String(repeating: "pause b 200ms\nadvance \(230 + $0 * 10)ms\n", count: 20)
+      return "\(pair)poweroff a\n\(stalls)expect web outage <= 3s"
+    },
+    Variants("a standby takes over though it never runs for two round trips", 4) { _ in
+      let stalls = String(repeating: "pause b 120ms\nadvance 140ms\n", count: 36)
+      return "\(pair)\(stalls)poweroff a\n\(stalls)expect web outage <= 4s"
+    },
+    Variants("a node that keeps stalling gives up on its silent kernel", 4) {
+      let stalls = String(repeating: "pause b 60ms\nadvance \(100 + $0 * 50)ms\n", count: 32)
+      return "nodes 3\n\(three)kernel b silent 60s\nstop a\n\(stalls)expect web on c"
+    },
+    Variants("a standby that keeps stalling gets a majority", 8) {
+      "nodes 3\nquorum on\nwitness on\n\(three)" + whileStalling("poweroff a", $0)
+    },
+    Variants("a standby that keeps stalling answers the claim of a third node", 8) {
+      "nodes 3\nquorum on\nride-through 0s\n\(three)" + whileStalling("poweroff a", $0)
     },
   ]
 

@@ -45,6 +45,24 @@ struct KeptPlaceTests {
     }
   }
 
+  @Test("A standby that stalls more often than the master's timeout still takes over")
+  func busyStandby() throws {
+    try Cluster.settled { pair in
+      try outgrowStart(pair)
+      for host in pair.hosts {
+        try stall(host, in: pair)
+        try pair.wait(for: "a longer timeout") { pair.status(of: host)?.timeout?.milliseconds ?? 0 > 1500 }
+        try pair.waitUntilSettled(master: pair.alpha)
+      }
+      try pair.inject(.kill(pair.alpha))
+      for _ in 1...20 where pair.group(on: pair.beta)?.state != .master {
+        try pair.inject(.freeze(pair.beta), for: .milliseconds(650))
+        usleep(600_000)
+      }
+      #expect(pair.group(on: pair.beta)?.state == .master)
+    }
+  }
+
   @Test("A drill's stall lengthens no timeout, and its kills bar no node")
   func drilled() throws {
     try Cluster.settled { pair in

@@ -156,6 +156,18 @@ struct VirtualRouterTests {
     #expect(deeds(node.run(for: .milliseconds(400))) == ["add", "say 100"])
   }
 
+  @Test("A stall restarts the wait for a silent master, but only twice")
+  func busyBackup() {
+    var node = started()
+    #expect(!follow(200, for: 3, &node).contains("add"))
+    // No timeout adapts to stalls of this length.
+    let rounds = (1...3).map { _ in
+      node.sleep(for: .seconds(4))
+      return deeds(node.handle(.timer) + node.run(for: .seconds(1))).contains("add")
+    }
+    #expect(rounds == [false, false, true])
+  }
+
   @Test("A sick service costs the group, or points in the advertisements")
   func probes() {
     func unhealthy(_ consequence: ProbeSpecification.Consequence) -> [String] {

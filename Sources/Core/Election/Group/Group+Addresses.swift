@@ -259,11 +259,12 @@ extension Group {
   /// Docs/Design/Election.md#takeover
   mutating func decideSilentKernel(_ pass: inout Pass) -> RuleResult {
     guard case .master(let mastership) = state else { return .settled }
-    // Kernel replies that arrived while this agent was stalled are still unread.
-    let isCatchingUp: Bool = pass.context.catchUpUntil.map { pass.now < $0 } ?? false
-    let start: Instant = isCatchingUp ? pass.now : mastership.waitsSince ?? pass.now
+    let start: Instant = mastership.waitsSince ?? pass.now
     state.updateMastership { $0.waitsSince = start }
-    guard pass.wait(for: .kernel, until: start + pass.context.kernelTimeout) == .over,
+    // A stall of this agent delays the kernel's replies too, so it restarts the wait, but only in the first seconds.
+    let wakeUp: Instant = max(start, pass.context.catchUpUntil ?? start)
+    let end: Instant = max(wakeUp, min(wakeUp, start + Timing.stallGrace) + pass.context.kernelTimeout)
+    guard pass.wait(for: .kernel, until: end) == .over,
       !mayAnswerBehindTheKernel(pass.context), mayHaveSuccessor(pass.context)
     else { return .settled }
     abandonAddresses(

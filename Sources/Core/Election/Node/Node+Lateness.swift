@@ -22,31 +22,54 @@ extension Node {
     if lateness > Timing.catchUp, !health.isNoted { note(Stall(.lateness, length: lateness, end: turn.now)) }
     if lateness > Absence.shortest { health.lastAbsence = Absence(length: lateness, until: turn.now) }
     guard lateness > timing.interval || isOver else { return }
-    if health.isNoted {
-      // The agent is late again, or is still reading queued heartbeats, so the hold-down is extended. The groups are
-      // left alone until the timer fires, unless the lease has expired in the meantime.
-      _ = health.holdDown(for: timing.detectionTime(), at: turn.now)
-      guard isOver else { return }
-    } else {
+    let (isNew, wasHeldDown): (Bool, Bool) = (!health.isNoted, health.holdDownUntil != nil)
+    let isHarmless: Bool = !isOver && !wasHeldDown && tolerates(lateness, at: turn.now)
+    if !isHarmless { health.holdDown(for: timing.detectionTime(), at: turn.now) }
+    if isNew {
       turn.outbox.journal(.late(lateness))
-      holdDown(at: turn.now)
+      noteWakeUp(at: turn.now)
     }
+    // While the agent reads its queued heartbeats, the groups are told only once, unless the lease expires meanwhile.
+    guard !isHarmless, isNew || !wasHeldDown || isOver else { return }
     // A group that is being acquired counts as lost: its old master may have taken it back if this agent hung before it
     // told the peers.
     let isLost = { (group: Group) in isOver && group.isUnderLease || group.isAcquiring }
     if groups.contains(where: isLost) { health.leaseLosses.note(at: turn.now) }
     updateAll(&turn) { group, pass in
       if isLost(group) { group.stepDown(because: .late(lateness), &pass) }
+      group.election.updateVRRP { $0.router.noteStall(at: pass.now, mostRestarts: Timing.mostRestarts) }
     }
   }
 
-  /// A late agent promotes nothing for one detection time, and restarts its peers' timeouts.
+  /// Whether a stall needs no hold-down, because this node's timeout covers it and the peers have waited.
+  private func tolerates(_ lateness: Duration, at now: Instant) -> Bool {
+    guard lateness <= leaseTiming.interval else { return false }
+    // A silent master may have returned meanwhile, so a takeover from it starts again, though not without end.
+    let mayBeStale: Bool = groups.contains { $0.isAcquiring && $0.state.mastership?.isUnwitnessed == true }
+    return !mayBeStale || !health.leaseLosses.isPaid(at: now)
+  }
+
+  /// A late agent promotes nothing for one detection time.
   mutating func holdDown(at now: Instant) {
-    let pausedAt: Instant? = health.holdDown(for: timing.detectionTime(), at: now)
+    health.holdDown(for: timing.detectionTime(), at: now)
+    noteWakeUp(at: now)
+  }
+
+  /// Keeps this agent's own stall from being blamed on its peers or the network.
+  private mutating func noteWakeUp(at now: Instant) {
+    health.backlog = now..<now + timing.detectionTime()
     // The flag makes one stall count only once, however many inputs have queued up.
     health.isNoted = true
     health.timesLate += 1
-    for index in sessions.indices { sessions[index].restartSuspicion(at: now, pausedAt: pausedAt) }
+    for index in sessions.indices { sessions[index].restartSuspicion(at: now) }
+  }
+
+  /// Whether a heartbeat is read as it arrives. Otherwise its round trip would measure this agent's stall, so it is not
+  /// echoed. The others must be, however often the agent stalls: an echo is also a vote and an acknowledgement.
+  func isPrompt(_ heartbeat: Heartbeat, from index: Int, at now: Instant) -> Bool {
+    guard health.hasBacklog(at: now), let wakeUp = health.backlog?.lowerBound else { return true }
+    return !health.isNoted && health.standstill == nil
+      && sessions[index].isCaughtUp(by: heartbeat, after: wakeUp, at: now)
   }
 
   // MARK: A paused virtual machine

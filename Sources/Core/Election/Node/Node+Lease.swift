@@ -71,7 +71,7 @@ extension Node {
     case .quorumExpired: break
     case .expired:
       // `noticeLateness` may already have started the hold-down for this stall.
-      if !health.isNoted { holdDown(at: turn.now) }
+      if !health.isNoted || health.holdDownUntil == nil { holdDown(at: turn.now) }
       if counters.contains(.needsLease) { health.leaseLosses.note(at: turn.now) }
       updateAll(&turn) { $0.stepDown(because: .leaseExpired, &$1) }
     case .refused(let cause):

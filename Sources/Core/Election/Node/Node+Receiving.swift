@@ -42,8 +42,7 @@ extension Node {
     )
     let suspicions = sessions[index].closeCalls.count
     let isLeaving = heartbeat.flags.contains(.leaving)
-    // After a stall the heartbeat may have been queued, so its round trip would measure the stall.
-    let isPrompt = health.holdDownUntil == nil
+    let isPrompt: Bool = isPrompt(heartbeat, from: index, at: turn.now)
     switch sessions[index].receive(heartbeat, ownBootID: bootID, at: turn.now, isPrompt: isPrompt) {
     case .replayed:
       rejected.replayed += 1

@@ -46,7 +46,7 @@ extension Node {
   /// Records the stall that a peer's newest heartbeat shows, if a longer timeout on this node would help against it.
   mutating func noteContact(_ heartbeat: Heartbeat, from index: Int, after gap: Gap, at now: Instant) {
     // This host's own stall is measured directly, and would otherwise be blamed on the network.
-    guard health.holdDownUntil == nil, health.standstill == nil, heartbeat.receiverBootID == bootID else {
+    guard !health.hasBacklog(at: now), health.standstill == nil, heartbeat.receiverBootID == bootID else {
       return sessions[index].contact.reset()
     }
     if let delay = voteDelay(of: sessions[index]), lacksMajority(without: index, at: now) {

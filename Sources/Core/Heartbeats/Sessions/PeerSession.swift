@@ -266,6 +266,12 @@ package struct PeerSession: Hashable, Codable, Sendable {
     return min(now, Instant(nanoseconds: heartbeat.sentAt) + clockLead.least)
   }
 
+  /// Whether a heartbeat was written after this agent's wake-up, and is not the first that it reads on that path.
+  package func isCaughtUp(by heartbeat: Heartbeat, after wakeUp: Instant, at now: Instant) -> Bool {
+    guard heartbeat.bootID == bootID, let heard = paths[Int(heartbeat.path)].lastHeard else { return false }
+    return heard >= wakeUp && timeOfWriting(heartbeat, at: now) >= wakeUp
+  }
+
   /// Handles a death notice. The agent prepares the notice with each heartbeat that carries group records, so the
   /// notice is void once newer records have arrived on any path. For a hung agent it is sent when the lease has
   /// expired. Its sequence number is not checked, because a challenge may have used that number since.

@@ -17,6 +17,8 @@ extension PeerSession {
     package var earliestVerdict: Instant
     /// Whether declaring the peer dead was postponed by one more challenge, because this agent was late at that moment.
     package var wasPutOff = false
+    /// How often stalls of this agent have restarted the challenges.
+    var restarts: Int = 0
   }
 
   /// Whether the peer is held to be alive: heard, and not declared dead.
@@ -159,9 +161,7 @@ extension PeerSession {
 
   /// Restarts the suspicion of a silent peer after this agent was late, so that the agent's own stall cannot get the
   /// peer declared dead. All challenges are repeated, and the wait for the peer's lease starts over.
-  ///
-  /// - Parameter pausedAt: When the agent last ran, if the wait for the lease is to resume from there instead.
-  package mutating func restartSuspicion(at now: Instant, pausedAt: Instant?) {
+  package mutating func restartSuspicion(at now: Instant) {
     switch liveness {
     case .alive(let lastHeard) where now - lastHeard >= suspectAfter:
       liveness = .suspect(
@@ -171,15 +171,23 @@ extension PeerSession {
           challengesSent: 0,
           enoughSince: nil,
           nextChallenge: now,
-          earliestVerdict: now + timing.leaseRunsOut
+          earliestVerdict: now + timing.leaseRunsOut,
+          restarts: 1
         )
       )
     case .suspect(var suspicion):
-      suspicion.challengesSent = 0
-      suspicion.enoughSince = nil
       suspicion.nextChallenge = now
-      let left: Duration = pausedAt.map { max(suspicion.earliestVerdict - $0, .zero) } ?? timing.leaseRunsOut
-      suspicion.earliestVerdict = now + left
+      if suspicion.restarts < Timing.mostRestarts {
+        suspicion.restarts += 1
+        suspicion.challengesSent = 0
+        suspicion.enoughSince = nil
+        suspicion.earliestVerdict = now + timing.leaseRunsOut
+      } else {
+        // Answers may be unread or have been lost in the stall, so one more challenge must go unanswered.
+        let answerDue: Instant = now + timing.answerTime(roundTrip: usualRoundTrip ?? .zero)
+        let end: Instant = min(answerDue, suspicion.since + Timing.stallGrace)
+        suspicion.earliestVerdict = max(suspicion.earliestVerdict, end, now + Timing.catchUp)
+      }
       liveness = .suspect(suspicion)
     case .alive, .unheard, .dead:
       break

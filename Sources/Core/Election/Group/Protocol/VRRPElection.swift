@@ -18,10 +18,9 @@ struct VRRPElection: Hashable, Codable, Sendable {
 
   var isMaster: Bool { if case .master = router.state { true } else { false } }
 
-  /// Puts the router in VRRP's backup state. After a stall of this agent, the master-down timer restarts, since
-  /// advertisements may have been missed.
+  /// Puts the router in VRRP's backup state.
   mutating func keepListening(_ context: Context) {
-    if case .backup = router.state, !context.isHeldDown { return }
+    if case .backup = router.state { return }
     router.listen(at: context.now)
   }
 

@@ -11,6 +11,8 @@ package struct LocalHealth: Hashable, Codable, Sendable {
   package internal(set) var holdDownUntil: Instant?
   /// Until when an agent that was even slightly late reads its queued heartbeats before it acts.
   var catchUpUntil: Instant?
+  /// The time after the last stall in which the agent may read heartbeats that have queued up.
+  var backlog: Range<Instant>?
   /// How often the agent was late by more than an interval.
   package internal(set) var timesLate = 0
   /// The recent losses of the lease that were caused by a late agent or kernel.
@@ -28,9 +30,7 @@ package struct LocalHealth: Hashable, Codable, Sendable {
   /// How many stalls in a row have interrupted a hold-down.
   private var restarts = 0
 
-  /// How many stalls in a row may restart the hold-down and failure detection. Further stalls only pause them, or an
-  /// agent that is late again and again would never take over.
-  private static let mostRestarts: Int = 2
+  func hasBacklog(at now: Instant) -> Bool { holdDownUntil != nil || backlog?.contains(now) == true }
 
   func isDrilled(at time: Instant) -> Bool { drill?.contains(time) ?? false }
 
@@ -40,17 +40,13 @@ package struct LocalHealth: Hashable, Codable, Sendable {
   }
 
   /// Begins the hold-down, the time for which an agent that ran late takes nothing over. If the agent is late again
-  /// during it, the hold-down starts over, but only `mostRestarts` times: after that it continues where it was.
-  ///
-  /// - Returns: When the agent last ran, if the hold-down continues; nil if it starts over.
-  mutating func holdDown(for span: Duration, at now: Instant) -> Instant? {
-    let left: Duration? = lastTurn.flatMap { last in holdDownUntil.map { $0 - last } }
-    restarts = left == nil ? 0 : restarts + (isNoted ? 0 : 1)
-    guard restarts > Self.mostRestarts, let left else {
+  /// during it, the hold-down starts over, but only `mostRestarts` times.
+  mutating func holdDown(for span: Duration, at now: Instant) {
+    restarts = holdDownUntil == nil ? 0 : restarts + (isNoted ? 0 : 1)
+    guard restarts > Timing.mostRestarts, let end = holdDownUntil else {
       holdDownUntil = now + span
-      return nil
+      return
     }
-    holdDownUntil = now + min(max(left, Timing.catchUp), span)
-    return lastTurn
+    holdDownUntil = max(end, now + Timing.catchUp)
   }
 }
