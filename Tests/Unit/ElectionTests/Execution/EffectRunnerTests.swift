@@ -90,12 +90,14 @@ struct EffectRunnerTests {
     #expect(loss == (isLate ? .expired : nil))
   }
 
-  @Test("an expired lease stops announcements, and another loss does not", arguments: [false, true])
-  func announcement(hasExpired: Bool) {
+  @Test(
+    "a lost lease stops announcements, unless it is only the quorum lease",
+    arguments: [(LeaseLoss.expired, false), (.refused("nf_tables: ENOMEM"), false), (.quorumExpired, true)]
+  )
+  func announcement(loss: LeaseLoss, isAnnounced: Bool) {
     let announce = Effect.announce(group: WireID(name: "web"), [], isFirst: true)
-    let loss: LeaseLoss = hasExpired ? .expired : .refused("nf_tables: ENOMEM")
     let (done, _) = run([(Self.open, Self.start), (announce, Self.start)], losing: [Self.open: loss])
-    #expect(done.contains(announce) != hasExpired)
+    #expect(done.contains(announce) == isAnnounced)
   }
 
   @Test("an agent that has given everything up may say so, however late it is")
