@@ -190,7 +190,7 @@ final class SimulatedHost {
   var floodEnds: Int64 = .min / 2
   /// When the agent last did not run, for a while or for good.
   var lastUnattended: Int64 = .min / 2
-  /// When its agents were killed.
+  /// When its agents were killed while they served a group.
   var crashes: [Int64] = []
   /// The agent is in the middle of a long stall.
   var isAway = false
