@@ -67,10 +67,15 @@ package struct Variants: Sendable {
     },
   ]
 
+  /// The commands that stall b once in every `period`. Both times are in milliseconds.
+  private static func stalls(of length: Int, every period: Int, count: Int) -> String {
+    String(repeating: "pause b \(length)ms\nadvance \(period)ms\n", count: count)
+  }
+
   /// A history in which b stalls again and again before and after `event`, and must then have the group.
   private static func whileStalling(_ event: String, _ number: UInt64) -> String {
     let (stall, period): (Int, Int) = [(150, 200), (200, 390), (300, 450), (400, 500)][Int(number % 4)]
-    let stalls = String(repeating: "pause b \(stall)ms\nadvance \(period)ms\n", count: 4000 / period)
+    let stalls: String = stalls(of: stall, every: period, count: 4000 / period)
     return "\(stalls)\(event)\n\(stalls)expect web on b"
   }
 
@@ -82,15 +87,15 @@ package struct Variants: Sendable {
       "hooks on\n\(pair)hooks b quick 100ms\nkernel b slow 100ms\n" + whileStalling("stop a", $0)
     },
     Variants("a standby that begins to stall as the master dies takes over between two stalls", 4) {
-      let stalls = String(repeating: "pause b 200ms\nadvance \(230 + $0 * 10)ms\n", count: 20)
+      let stalls: String = stalls(of: 200, every: 230 + Int($0) * 10, count: 20)
       return "\(pair)poweroff a\n\(stalls)expect web outage <= 3s"
     },
     Variants("a standby takes over though it never runs for two round trips", 4) { _ in
-      let stalls = String(repeating: "pause b 120ms\nadvance 140ms\n", count: 36)
+      let stalls: String = stalls(of: 120, every: 140, count: 36)
       return "\(pair)\(stalls)poweroff a\n\(stalls)expect web outage <= 4s"
     },
     Variants("a node that keeps stalling gives up on its silent kernel", 4) {
-      let stalls = String(repeating: "pause b 60ms\nadvance \(100 + $0 * 50)ms\n", count: 32)
+      let stalls: String = stalls(of: 60, every: 100 + Int($0) * 50, count: 32)
       return "nodes 3\n\(three)kernel b silent 60s\nstop a\n\(stalls)expect web on c"
     },
     Variants("a standby that keeps stalling gets a majority", 8) {
