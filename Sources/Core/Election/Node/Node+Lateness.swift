@@ -24,7 +24,7 @@ extension Node {
     guard lateness > timing.interval || isOver else { return }
     let (isNew, wasHeldDown): (Bool, Bool) = (!health.isNoted, health.holdDownUntil != nil)
     let isHarmless: Bool = !isOver && !wasHeldDown && tolerates(lateness, at: turn.now)
-    if !isHarmless { health.holdDown(for: timing.detectionTime(), at: turn.now) }
+    if !isHarmless { beginHoldDown(at: turn.now) }
     if isNew {
       turn.outbox.journal(.late(lateness))
       noteWakeUp(at: turn.now)
@@ -49,11 +49,14 @@ extension Node {
     return !mayBeStale || !health.leaseLosses.isPaid(at: now)
   }
 
-  /// A late agent promotes nothing for one detection time.
+  /// Handles a stall that was not found by a late timer.
   mutating func holdDown(at now: Instant) {
-    health.holdDown(for: timing.detectionTime(), at: now)
+    beginHoldDown(at: now)
     noteWakeUp(at: now)
   }
+
+  /// A late agent promotes nothing for one detection time.
+  mutating func beginHoldDown(at now: Instant) { health.holdDown(for: timing.detectionTime(), at: now) }
 
   /// Keeps this agent's own stall from being blamed on its peers or the network.
   private mutating func noteWakeUp(at now: Instant) {

@@ -72,7 +72,7 @@ extension Node {
     case .expired:
       // `noticeLateness` may already have counted this stall, with or without a hold-down.
       if !health.isNoted { holdDown(at: turn.now) }
-      if health.holdDownUntil == nil { health.holdDown(for: timing.detectionTime(), at: turn.now) }
+      if health.holdDownUntil == nil { beginHoldDown(at: turn.now) }
       if counters.contains(.needsLease) { health.leaseLosses.note(at: turn.now) }
       updateAll(&turn) { $0.stepDown(because: .leaseExpired, &$1) }
     case .refused(let cause):
