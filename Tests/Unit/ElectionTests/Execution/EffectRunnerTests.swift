@@ -91,13 +91,13 @@ struct EffectRunnerTests {
   }
 
   @Test(
-    "a lost lease stops announcements, unless it is only the quorum lease",
-    arguments: [(LeaseLoss.expired, false), (.refused("nf_tables: ENOMEM"), false), (.quorumExpired, true)]
+    "no address is announced whose gate did not open",
+    arguments: [nil, LeaseLoss.expired, .refused("nf_tables: ENOMEM"), .quorumExpired]
   )
-  func announcement(loss: LeaseLoss, isAnnounced: Bool) {
+  func announcement(loss: LeaseLoss?) {
     let announce = Effect.announce(group: WireID(name: "web"), [], isFirst: true)
-    let (done, _) = run([(Self.open, Self.start), (announce, Self.start)], losing: [Self.open: loss])
-    #expect(done.contains(announce) == isAnnounced)
+    let (done, _) = run([(Self.open, Self.start), (announce, Self.start)], losing: loss.map { [Self.open: $0] } ?? [:])
+    #expect(done.contains(announce) == (loss == nil))
   }
 
   @Test("an agent that has given everything up may say so, however late it is")

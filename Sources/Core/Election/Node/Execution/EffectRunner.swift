@@ -43,8 +43,6 @@ package struct EffectRunner: Sendable {
     case .send, .advertise: if let limit, now >= limit { noteLoss(.expired) }
     // The guardian missed the renewal, so it has already closed the gate and told the peers that this agent is dead.
     case .beat: if let limit, now >= limit + Timing.kernelTick { noteLoss(.expired) }
-    // It would draw the clients from a successor to a closed gate. Without the quorum lease, some groups still serve.
-    case .announce where loss != nil && loss != .quorumExpired: return .leaveOut(effect)
     default: break
     }
     return loss != nil && effect.isUnderLease ? .leaveOut(effect) : .carryOut(effect)

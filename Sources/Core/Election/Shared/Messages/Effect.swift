@@ -121,15 +121,14 @@ package enum Effect: Hashable, Sendable {
 
 extension Effect {
   /// Whether the effect is skipped once the lease is lost. The lease must not be extended without the peers hearing of
-  /// it.
+  /// it, and an announcement would draw the clients to a closed gate.
   package var isUnderLease: Bool {
     switch self {
-    case .send, .renewLease, .openGate, .drainGate, .retimeGate, .announceRoutes: true
+    case .send, .renewLease, .openGate, .drainGate, .retimeGate, .announce, .announceRoutes: true
     case .advertise(_, let advertisement): advertisement.priority != Advertisement.stopping
     case .limit, .allowAddresses, .beat, .beginLease, .closeGate, .refreshAddresses, .obituary, .addAddresses,
-      .removeAddresses, .announce, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer,
-      .keepTerm, .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .keepFiles, .left, .drainAddresses,
-      .countConnections,
+      .removeAddresses, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer, .keepTerm,
+      .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .keepFiles, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
       .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames, .askLinks:
       false
