@@ -76,7 +76,7 @@ extension Group {
     }
     record.reception = reception(towards: node, context)
     record.grants = voting.grants(to: node)
-    record.hearsMaster = peers.hasMaster(besides: node, context)
+    record.hearsMaster = peers.indices.contains { $0 != node && peers.isServing($0, context) }
     record.findings = probes.findings(of: node, context)
     record.rechecked = probes.recheck.answer(to: context.ids[node])
     if isHandoverOnly(node, context), peers[node].record?.state != .master {

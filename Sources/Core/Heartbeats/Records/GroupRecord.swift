@@ -37,7 +37,7 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var votes = false
   /// Whether the sender, as a voter, has promised the group to the receiver.
   package var grants = false
-  /// Whether the sender hears a master other than the receiver, from which its `term` may come.
+  /// Whether the sender hears a serving master other than the receiver, from which its `term` may come.
   package var hearsMaster = false
   /// When the sender, or its predecessors by handover, became master, by the sender's clock. Sent only by a master that
   /// yields to a longer-serving one; nil once it has found that the receiver has not served longer.

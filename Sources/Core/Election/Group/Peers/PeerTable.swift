@@ -101,8 +101,13 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     indices.filter { context.peers[$0].isAlive && peers[$0].record?.state == .master && !peers[$0].isDeaf }
   }
 
-  /// Returns the live peers that report being master and whose gate is open.
-  func servingMasters(_ context: Context) -> [Int] { masters(context).filter { peers[$0].record?.isFenced != true } }
+  /// Whether a live peer reports being master, and its gate is open.
+  func isServing(_ node: Int, _ context: Context) -> Bool {
+    context.peers[node].isAlive && !peers[node].isDeaf && peers[node].record?.state == .master
+      && peers[node].record?.isFenced == false
+  }
+
+  func servingMasters(_ context: Context) -> [Int] { indices.filter { isServing($0, context) } }
 
   /// Returns the node among `nodes` that reports the highest term.
   func newest(of nodes: [Int]) -> Int? { nodes.max { peers[$0].record?.term ?? 0 < peers[$1].record?.term ?? 0 } }
@@ -127,14 +132,14 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
     return false
   }
 
-  /// Whether another node is master, or a live node hears one that has not been heard here yet.
+  /// Whether another master serves, or a live node hears one that has not been heard here yet.
   func knowsOtherMaster(of settings: GroupSettings, _ context: Context) -> Bool {
     // Only members count, not witnesses: a witness reports seldom, so the master that it has heard may be long gone.
     knowsOtherMaster(among: liveMembers(of: settings, context), context)
   }
 
   func knowsOtherMaster(among nodes: [Int], _ context: Context) -> Bool {
-    nodes.contains { report(of: $0, context).map { $0.state == .master || $0.hearsMaster } ?? false }
+    nodes.contains { isServing($0, context) || report(of: $0, context)?.hearsMaster == true }
   }
 
   /// Whether a node reports that its takeover from this one is provisional.
