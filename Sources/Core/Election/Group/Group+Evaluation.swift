@@ -111,8 +111,7 @@ extension Group {
       peers.report(of: $0, pass.context) != nil
     }
     if !hearsAll {
-      let addressTimeout: Duration? = BGPSessionWatch.addressTimeout(after: reason, pass.context)
-      let end: Instant = max(earliest, pass.context.listeningEnds(since: since, addressTimeout: addressTimeout))
+      let end: Instant = listeningEnds(notBefore: earliest, pass.context)
       guard pass.wait(for: .listening, until: end) == .over,
         pass.wait(for: .contact, until: contactEnds(after: end, pass.context)) == .over
       else { return .settled }
@@ -127,6 +126,16 @@ extension Group {
       become(.backup(Backup()), because: hearsAll ? .peersHeard : .listened, &pass)
     }
     return .changed
+  }
+
+  /// The end of the wait for peers that stay unheard.
+  private func listeningEnds(notBefore earliest: Instant, _ context: Context) -> Instant {
+    // An owner that hears its stand-in has found the master, and a longer wait could outlast the ride-through.
+    if let master = peers.incumbent(context), ownership.isInvited(by: master, peers, context) {
+      return since + context.timing.detectionTime()
+    }
+    let addressTimeout: Duration? = BGPSessionWatch.addressTimeout(after: reason, context)
+    return max(earliest, context.listeningEnds(since: since, addressTimeout: addressTimeout))
   }
 
   /// The end of the further wait for a peer that is being admitted, or has not reported on the group yet. The wait is
