@@ -6,34 +6,36 @@ import Election
 struct Operators {
   private(set) var inMaintenance: Set<Int> = []
   private var requests: [UInt64: Int] = [:]
-  private var unanswered: Set<UInt64> = []
-  /// The host that each group was last handed to.
-  private var targets: [Int: Int] = [:]
+  /// The requests without an answer, each with the targets of its group at that time.
+  private var unanswered: [UInt64: Set<Int>] = [:]
+  /// The host that each group was last handed to. If a later handover failed after its target had accepted, either may
+  /// have kept the group.
+  private var targets: [Int: Set<Int>] = [:]
   /// The groups that had two masters when their last handover was reported done.
   private(set) var contested: Set<Int> = []
 
   func hasAsked(for group: Int) -> Bool { requests.values.contains(group) }
 
-  func hasHanded(_ group: Int, to host: Int) -> Bool { targets[group] == host }
+  func hasHanded(_ group: Int, to host: Int) -> Bool { targets[group, default: []].contains(host) }
 
   mutating func asked(_ request: UInt64, for group: Int) {
     requests[request] = group
-    unanswered.insert(request)
+    unanswered[request] = targets[group] ?? []
   }
 
   mutating func answered(_ request: UInt64, _ answer: HandoverAnswer, _ world: World) {
-    unanswered.remove(request)
-    guard case .done(let master) = answer, let group = requests[request] else { return }
-    targets[group] = Plan.names.firstIndex(of: master)
+    guard let former = unanswered.removeValue(forKey: request), let group = requests[request] else { return }
+    guard case .done(let master) = answer else { return targets[group, default: []].formUnion(former) }
+    targets[group] = Plan.names.firstIndex(of: master).map { [$0] }
     if world.answering(group: group).count > 1 { contested.insert(group) } else { contested.remove(group) }
   }
 
   /// Counts a handover that still lacks its answer, since the operator's agent may die before it gives one.
   mutating func note(_ event: Event, on host: Int, _ plan: Plan) {
     guard case .transition(let name, _, .master, _, .handedOverBy(_, .operator, _)) = event,
-      let group = plan.position(of: name), unanswered.contains(where: { requests[$0] == group })
+      let group = plan.position(of: name), unanswered.keys.contains(where: { requests[$0] == group })
     else { return }
-    targets[group] = host
+    targets[group] = [host]
   }
 
   mutating func note(_ command: Command) {
