@@ -190,8 +190,8 @@ final class SimulatedHost {
   var floodEnds: Int64 = .min / 2
   /// When the agent last did not run, for a while or for good.
   var lastUnattended: Int64 = .min / 2
-  /// When its agents were killed while they served a group.
-  var crashes: [Int64] = []
+  /// When its agents were killed, by the groups that they served.
+  var crashes: [Int: [Int64]] = [:]
   /// The agent is in the middle of a long stall.
   var isAway = false
   /// When the host last woke up from a suspension.

@@ -39,7 +39,7 @@ extension Incident {
       .handedOver: group.isHandedOver,
       .contestedHandover: world.judge.operators.contested.contains(group.index),
       .grownTimeout: world.checks.wire.intervals[host].last?.interval ?? .zero > plan.interval,
-      .crashLoop: world.hosts[host].crashes.count(where: lastFiveMinutes.contains) >= 2,
+      .crashLoop: world.hosts[host].crashes[group.index, default: []].count(where: lastFiveMinutes.contains) >= 2,
       .onSecond: group.lastServer != plan.best,
       .maintenance: !world.judge.operators.inMaintenance.isEmpty,
       .draining: !drainers.isEmpty,

@@ -93,7 +93,7 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case contestedHandover = "contested-handover"
     /// The victim's timeout has adapted to an earlier stall.
     case grownTimeout = "grown-timeout"
-    /// The victim's agent has already died twice as master in five minutes.
+    /// The victim's agent has already died twice as the group's master in five minutes.
     case crashLoop = "crash-loop"
     case onSecond = "on-second"
     case maintenance, draining

@@ -13,7 +13,9 @@ extension World {
   func crash(_ host: Int) {
     guard let agent = hosts[host].agent else { return }
     hosts[host].kernel.forgetOperations(but: !agent.isStopped && hosts[host].luck.chance(0.5))
-    if agent.node.groups.contains(where: \.needsLease) { hosts[host].crashes.append(now) }
+    for group in agent.node.groups where group.needsLease {
+      if let index = plan.position(of: group.settings.name) { hosts[host].crashes[index, default: []].append(now) }
+    }
     gone(host, .signal(9), noticedIn: hosts[host].luck.span(.microseconds(100)...(.milliseconds(2))))
   }
 
