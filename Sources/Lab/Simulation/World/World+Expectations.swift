@@ -112,7 +112,11 @@ extension World {
     if let host = checks.nodes.lastAnnouncer(of: group), host != master {
       return "\(names([host])) announced \(Plan.groupName(group)) last, though \(names([master])) answers"
     }
-    guard best, plan.preempt else { return nil }
+    guard best else { return nil }
+    if let host = hosts.indices.first(where: { isRecovering(group, on: hosts[$0]) }) {
+      return "\(names([host])) still waits to have \(Plan.groupName(group)) again"
+    }
+    guard plan.preempt else { return nil }
     // An ineligible node may ask for the group as soon as it is eligible again.
     if let host = plan.members.first(where: { isHindered(group, on: hosts[$0]) }) {
       return "\(names([host])) may not hold \(Plan.groupName(group)), though all is well"
@@ -142,6 +146,13 @@ extension World {
   /// Whether a handover is under way, which may wait for hooks while another host answers, or this one.
   private func isHandingOver(_ group: Int, on host: SimulatedHost) -> Bool {
     self.group(group, on: host)?.handover.map { $0.phase != .request } ?? false
+  }
+
+  /// Whether a host awaits the group's return or backs off after a refusal. Either can end in a move, even without
+  /// `preempt`.
+  private func isRecovering(_ group: Int, on host: SimulatedHost) -> Bool {
+    guard let node = host.agent?.node, let group = self.group(group, on: host) else { return false }
+    return group.sparedUntil != nil || group.record(node.context(at: host.clock.time(at: now))).awaitsReturn
   }
 
   /// Whether a host may not hold a group for now, such as one that is leaving, or whose hook has refused it.
