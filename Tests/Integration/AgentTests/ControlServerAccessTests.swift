@@ -76,6 +76,8 @@ struct ControlServerSocketTests {
     let inode = status.st_ino
     // Nobody accepts: each attempt leaves one more in the queue, until connecting would block.
     for _ in 0..<3 {
+      // A child of another test holds the last attempt's lock until it calls exec.
+      unlink("\(directory)/control.lock")
       #expect(throws: ControlServerError.alreadyServed(runtimeDirectory: directory, process: nil)) {
         try Self.start(directory)
       }
