@@ -8,8 +8,8 @@ struct Operators {
   private var requests: [UInt64: Int] = [:]
   /// The requests without an answer, each with the targets of its group at that time.
   private var unanswered: [UInt64: Set<Int>] = [:]
-  /// The host that each group was last handed to. If a later handover failed after its target had accepted, either may
-  /// have kept the group.
+  /// The host that each group was last handed to. If a later handover failed, or its target only took over from a dead
+  /// master, either may keep the group.
   private var targets: [Int: Set<Int>] = [:]
   /// The groups that had two masters when their last handover was reported done.
   private(set) var contested: Set<Int> = []
@@ -26,7 +26,7 @@ struct Operators {
   mutating func answered(_ request: UInt64, _ answer: HandoverAnswer, _ world: World) {
     guard let former = unanswered.removeValue(forKey: request), let group = requests[request] else { return }
     guard case .done(let master) = answer else { return targets[group, default: []].formUnion(former) }
-    targets[group] = Plan.names.firstIndex(of: master).map { [$0] }
+    if let host = Plan.names.firstIndex(of: master) { targets[group, default: []].insert(host) }
     if world.answering(group: group).count > 1 { contested.insert(group) } else { contested.remove(group) }
   }
 
