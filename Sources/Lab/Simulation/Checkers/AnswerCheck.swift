@@ -9,10 +9,10 @@
 //
 // or nothing can get through either way, and something was lost both ways, or was so until just now.
 //
-// So the loss of a host's last heartbeats just before it crashes is a cut, and a crash, a hang or a power-off without
-// any loss never is: a host that sends nothing loses nothing. One lost heartbeat is none either: the question that
-// follows half an interval later is answered. A cut excuses for as long as more is lost, and then for the time in which
-// hosts that hear each other again must have sorted it out, a detection time and a few heartbeats.
+// So the loss of a host's last heartbeats just before it crashes or hangs is a cut until their lease ends, and a crash, a
+// hang or a power-off without any loss never is: a host that sends nothing loses nothing. One lost heartbeat is none either:
+// the question that follows half an interval later is answered. A cut excuses for as long as more is lost, and then for the
+// time in which hosts that hear each other again must have sorted it out, a detection time and a few heartbeats.
 //
 // It excuses the two hosts that it separates, and those that they have handed the group to meanwhile: of three hosts,
 // one may take a group because it is cut from the master, and hand it at once to the third, which hears both. So a
@@ -310,6 +310,15 @@ final class AnswerCheck {
   /// Whether one host's heartbeats do not get to another, or did not until just now.
   func isCut(from: Int, to: Int, _ world: World) -> Bool {
     world.now < world.network.ledger(from: from, to: to).settlesAt || isSilenced(from: from, to: to, world)
+      || outlivesLostHeartbeat(from: from, to: to, world)
+  }
+
+  /// Whether a host that no longer runs holds a lease that stalls had lengthened, from a heartbeat that the other never got.
+  private func outlivesLostHeartbeat(from: Int, to: Int, _ world: World) -> Bool {
+    let ledger = world.network.ledger(from: from, to: to)
+    guard ledger.losses > 0, world.hosts[from].agent?.isStopped != false else { return false }
+    let growth: Duration = world.checks.wire.patience(in: min(ledger.lastLost, world.now)...world.now, world)
+    return growth > .zero && world.now <= ledger.lastLost + (world.timing.leaseRunsOut + growth).nanoseconds
   }
 
   /// Whether one host's heartbeats do not get to another.
