@@ -77,6 +77,19 @@ struct DaemonConnectionTests {
     }
   }
 
+  @Test("So it does with a new connection that is translated to a VIP, which is gone when the master lists it")
+  func translatedToVIP() throws {
+    let target = "10.77.0.101"
+    try withPair({ $0.virtualAddresses.append(target + "/24") }) { pair in
+      let rules = "type nat hook prerouting priority -100; tcp dport 7000 dnat to \(target);"
+      try pair.nft(pair.alpha, "table ip nat { chain in { \(rules) }; }")
+      let connection =
+        try Connection(from: pair.lab.clientNamespace, to: Lab.virtualAddress, servedIn: pair.alpha.namespace)
+      #expect(try pair.baton(pair.alpha, "handover", "web").status == 0)
+      try pair.wait(for: "both ends to end") { connection.isEnded }
+    }
+  }
+
   @Test("So does an agent that is stopped or killed", arguments: [SIGTERM, SIGKILL])
   func end(signal: Int32) throws {
     try withPair({ $0.allowsRideThrough = false }) { pair in

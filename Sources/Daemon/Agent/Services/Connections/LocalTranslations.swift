@@ -31,7 +31,7 @@ final class LocalTranslations {
     let begun: [Translation]? = Conntrack.setting("events") == 0 ? nil : watch?.news()
     let hasNews: Bool =
       try begun.map { (all: [Translation]) throws(SystemError) in
-        try !local(all.filter { addresses.contains($0.connection.address) }).isEmpty
+        try !local(all.filter { addresses.contains($0.connection.address) }, vips: addresses).isEmpty
       } ?? true
     defer { isHandshakePending = hasNews }
     if let last, last.addresses == addresses, !hasNews, !isHandshakePending,
@@ -48,7 +48,7 @@ final class LocalTranslations {
   func current(of addresses: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
     guard Conntrack.isInUse else { return [] }
     var table = try Conntrack()
-    return try local(table.translations(of: addresses))
+    return try local(table.translations(of: addresses), vips: addresses)
   }
 
   /// Unsubscribes from conntrack events until the next call of `routine`, which saves the kernel work.
@@ -57,9 +57,12 @@ final class LocalTranslations {
     last = nil
   }
 
-  private func local(_ translations: [Translation]) throws(SystemError) -> [LocalConnection] {
+  /// - Parameter vips: They count as local targets, though they have no route once they are released.
+  private func local(_ translations: [Translation], vips: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
     if BootClock.now - verdicts.since >= Self.lifetime { verdicts = (BootClock.now, [:]) }
-    let unknown = Set<IPAddress>(translations.lazy.map(\.target)).filter { verdicts.isLocal[$0] == nil }
+    let unknown = Set<IPAddress>(translations.lazy.map(\.target)).subtracting(vips).filter {
+      verdicts.isLocal[$0] == nil
+    }
     if !unknown.isEmpty {
       // getifaddrs(3) would give a VIP's label in place of its interface.
       let present: [InstalledAddress] = (try? InstalledAddress.reachable()) ?? []
@@ -67,6 +70,6 @@ final class LocalTranslations {
       let links = try ContainerLinks(except: shared.interfaces.union(own))
       for target in unknown { verdicts.isLocal[target] = links.leadsToThisHost(target) }
     }
-    return translations.filter { verdicts.isLocal[$0.target] == true }.map(\.connection)
+    return translations.filter { vips.contains($0.target) || verdicts.isLocal[$0.target] == true }.map(\.connection)
   }
 }
