@@ -159,6 +159,7 @@ final class AnswerCheck {
     let text = "\(Plan.groupName(group)): \(answering.isEmpty ? "nobody" : names) \(verb)"
     world.transcript.note(text, at: "══", world.now)
     world.checks.promises.answering(answering, group, world)
+    world.judge.operators.note(answering: answering, for: group)
   }
 
   private func judge(_ address: VirtualAddress, of group: Int, _ hosts: [Int], _ world: World) {

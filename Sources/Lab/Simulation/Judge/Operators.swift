@@ -11,12 +11,16 @@ struct Operators {
   /// The host that each group was last handed to. If a later handover failed, or its target only took over from a dead
   /// master, either may keep the group.
   private var targets: [Int: Set<Int>] = [:]
+  /// The target that has accepted each group but not served it yet, and the hosts whose handovers last until it does.
+  private var accepted: [Int: (host: Int, former: Set<Int>)] = [:]
   /// The groups that had two masters when their last handover was reported done.
   private(set) var contested: Set<Int> = []
 
   func hasAsked(for group: Int) -> Bool { requests.values.contains(group) }
 
-  func hasHanded(_ group: Int, to host: Int) -> Bool { targets[group, default: []].contains(host) }
+  func hasHanded(_ group: Int, to host: Int) -> Bool { chosen(for: group).contains(host) }
+
+  private func chosen(for group: Int) -> Set<Int> { targets[group, default: []].union(accepted[group]?.former ?? []) }
 
   mutating func asked(_ request: UInt64, for group: Int) {
     requests[request] = group
@@ -35,7 +39,12 @@ struct Operators {
     guard case .transition(let name, _, .master, _, .handedOverBy(_, .operator, _)) = event,
       let group = plan.position(of: name), unanswered.keys.contains(where: { requests[$0] == group })
     else { return }
+    accepted[group] = (host, chosen(for: group))
     targets[group] = [host]
+  }
+
+  mutating func note(answering hosts: [Int], for group: Int) {
+    if let target = accepted[group]?.host, hosts.contains(target) { accepted[group] = nil }
   }
 
   mutating func note(_ command: Command) {
