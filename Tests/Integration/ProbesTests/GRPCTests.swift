@@ -19,10 +19,22 @@ final class GRPCServer {
   private let input: CInt
   private let output: CInt
 
+  /// Adds an unknown field of 127 bytes to each answer, and answers NOT_SERVING once a second connection has asked.
+  private static let padding = """
+    from grpc_health.v1 import health, health_pb2
+    peers = set()
+    def check(self, request, context):
+        peers.add(context.peer())
+        status = 1 if len(peers) == 1 else 2
+        return health_pb2.HealthCheckResponse.FromString(bytes([8, status, 18, 127]) + bytes(127))
+    health.HealthServicer.Check = check
+
+    """
+
   /// Starts a server and waits until it listens.
   ///
   /// - Parameters:
-  ///   - kind: `plain`, `tls`, `bare` (without a health service) or `broken`.
+  ///   - kind: `plain`, `tls`, `bare` (without a health service), `broken` or `padded`.
   ///   - directory: Where the certificates for TLS are, or its socket `grpc` will be.
   private init(kind: String, directory: String?) async throws {
     let spare = try await TestServer { _ in [] }
@@ -40,8 +52,9 @@ final class GRPCServer {
     posix_spawn_file_actions_adddup2(&actions, fromServer[1], 1)
     posix_spawn_file_actions_addclosefrom_np(&actions, 3)
     let modules = #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined() + "/.build/python"
+    let program = (kind == "padded" ? Self.padding : "") + ServerPrograms.grpc
     let words = [
-      "env", "PYTHONPATH=\(modules)", "GRPC_VERBOSITY=NONE", "python3", "-c", ServerPrograms.grpc, "\(endpoint)", kind,
+      "env", "PYTHONPATH=\(modules)", "GRPC_VERBOSITY=NONE", "python3", "-c", program, "\(endpoint)", kind,
       directory ?? "-",
     ]
     var arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]
@@ -166,9 +179,9 @@ extension ProbeTests {
     }
 
     @Test func itIsAskedOverOneConnectionManyTimes() async throws {
-      // More than the 64 KiB of a connection's window hold answers of a dozen bytes: the window is given back.
-      try await withServer(interval: .milliseconds(1), timeout: .milliseconds(1000)) { _, results in
-        for _ in 0..<8000 { try await results.nextPasses() }
+      // These answers fill the connection's window of 64 KiB twice, so the probe must give it back.
+      try await withServer(kind: "padded", interval: .milliseconds(1), timeout: .milliseconds(1000)) { _, results in
+        for _ in 0..<1000 { try await results.nextPasses() }
       }
     }
 
