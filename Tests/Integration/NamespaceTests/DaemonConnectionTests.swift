@@ -25,6 +25,8 @@ struct DaemonConnectionTests {
       for host in pair.hosts {
         try pair.write(plan, on: host)
         try pair.start(on: host)
+        // Without preemption, beta would keep the group if alpha were slow to start.
+        try pair.wait(for: "\(host.name) to run") { pair.status(of: host) != nil }
       }
       try pair.waitUntilSettled(master: pair.alpha)
       try body(pair)
