@@ -19,18 +19,6 @@ final class GRPCServer {
   private let input: CInt
   private let output: CInt
 
-  /// Adds an unknown field of 127 bytes to each answer, and answers NOT_SERVING once a second connection has asked.
-  private static let padding = """
-    from grpc_health.v1 import health, health_pb2
-    peers = set()
-    def check(self, request, context):
-        peers.add(context.peer())
-        status = 1 if len(peers) == 1 else 2
-        return health_pb2.HealthCheckResponse.FromString(bytes([8, status, 18, 127]) + bytes(127))
-    health.HealthServicer.Check = check
-
-    """
-
   /// Starts a server and waits until it listens.
   ///
   /// - Parameters:
@@ -52,10 +40,9 @@ final class GRPCServer {
     posix_spawn_file_actions_adddup2(&actions, fromServer[1], 1)
     posix_spawn_file_actions_addclosefrom_np(&actions, 3)
     let modules = #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined() + "/.build/python"
-    let program = (kind == "padded" ? Self.padding : "") + ServerPrograms.grpc
     let words = [
-      "env", "PYTHONPATH=\(modules)", "GRPC_VERBOSITY=NONE", "python3", "-c", program, "\(endpoint)", kind,
-      directory ?? "-",
+      "env", "PYTHONPATH=\(modules)", "GRPC_VERBOSITY=NONE", "python3", "-c", ServerPrograms.grpc, "\(endpoint)",
+      kind, directory ?? "-",
     ]
     var arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]
     defer { for argument in arguments { free(argument) } }

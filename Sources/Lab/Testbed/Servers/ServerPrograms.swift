@@ -3,8 +3,8 @@
 /// Their texts, for `python3 -c`.
 package enum ServerPrograms {
   /// A gRPC server with the health service. Arguments: where to listen; `plain`, `tls`, `bare` (without a health
-  /// service), `broken`, or `alone` (until SIGTERM; all others until their input ends); and a directory with certificates
-  /// for TLS, or for its socket, or `-`. Says `ready`, then takes `set SERVICE STATUS` and `stop`.
+  /// service), `broken`, `padded`, or `alone` (until SIGTERM; all others until their input ends); and a directory with
+  /// certificates for TLS, or for its socket, or `-`. Says `ready`, then takes `set SERVICE STATUS` and `stop`.
   package static let grpc = """
     import signal, sys, grpc
     from concurrent.futures import ThreadPoolExecutor
@@ -18,8 +18,15 @@ package enum ServerPrograms {
     class Broken(health_pb2_grpc.HealthServicer):
         def Check(self, request, context):
             context.abort(grpc.StatusCode.UNAVAILABLE, "out of order")
-    if kind == "broken": health_pb2_grpc.add_HealthServicer_to_server(Broken(), server)
-    elif kind != "bare": health_pb2_grpc.add_HealthServicer_to_server(health_service, server)
+    # Adds an unknown field of 127 bytes to each answer, and answers NOT_SERVING once a second connection has asked.
+    class Padded(health_pb2_grpc.HealthServicer):
+        peers = set()
+        def Check(self, request, context):
+            self.peers.add(context.peer())
+            status = 1 if len(self.peers) == 1 else 2
+            return health_pb2.HealthCheckResponse.FromString(bytes([8, status, 18, 127]) + bytes(127))
+    servicer = {"broken": Broken(), "padded": Padded()}.get(kind, health_service)
+    if kind != "bare": health_pb2_grpc.add_HealthServicer_to_server(servicer, server)
     if kind == "tls":
         read = lambda name: open(directory + "/" + name, "rb").read()
         server.add_secure_port(address, grpc.ssl_server_credentials([(read("good.key"), read("good.pem"))]))
