@@ -20,15 +20,20 @@ extension Cluster where Plan == DaemonPlan {
   /// Gives a settled pair to a test, alpha being master.
   static func settled(paths: Int = 1, _ plan: DaemonPlan = DaemonPlan(), _ body: (Cluster) throws -> Void) throws {
     try inLab(paths: paths) { pair in
-      for host in pair.hosts {
-        try pair.write(plan, on: host)
-        try pair.start(on: host)
-        // Without preemption, beta would keep the group if alpha were slow to start.
-        if !plan.preempt { try pair.wait(for: "\(host.name) to run") { pair.status(of: host) != nil } }
-      }
-      try pair.waitUntilSettled(master: pair.alpha)
+      try pair.startAndSettle(plan)
       try body(pair)
     }
+  }
+
+  /// Starts all daemons with one plan, and waits until alpha is master.
+  func startAndSettle(_ plan: DaemonPlan) throws {
+    for host in hosts {
+      try write(plan, on: host)
+      try start(on: host)
+      // Without preemption, beta would keep the group if alpha were slow to start.
+      if !plan.preempt { try wait(for: "\(host.name) to run") { status(of: host) != nil } }
+    }
+    try waitUntilSettled(master: alpha)
   }
 
   // MARK: Files and processes

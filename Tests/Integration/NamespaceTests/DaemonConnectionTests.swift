@@ -22,13 +22,7 @@ struct DaemonConnectionTests {
         try Self.shell(namespace, "sysctl -qw net.ipv6.conf.all.disable_ipv6=0 net.ipv6.conf.default.disable_ipv6=0")
         try pair.ip(namespace, "address", "add", "2001:db8::\(number + 1)/64", "dev", "eth0", "nodad")
       }
-      for host in pair.hosts {
-        try pair.write(plan, on: host)
-        try pair.start(on: host)
-        // Without preemption, beta would keep the group if alpha were slow to start.
-        try pair.wait(for: "\(host.name) to run") { pair.status(of: host) != nil }
-      }
-      try pair.waitUntilSettled(master: pair.alpha)
+      try pair.startAndSettle(plan)
       try body(pair)
     }
   }
