@@ -27,6 +27,13 @@ extension KernelTests {
       for talk in talks { #expect(!talk.passes(within: .milliseconds(100))) }
     }
 
+    /// The kernel's own clock, by which the gate closes; nil where a container hides the file.
+    private func kernelTime() -> Duration? {
+      let lines = Files.text(of: "/proc/timer_list")?.split(separator: "\n")
+      let ticks = lines?.first { $0.hasPrefix("jiffies: ") }?.split(separator: " ").last.flatMap { Int($0) }
+      return ticks.map { LeaseGate.tick * $0 }
+    }
+
     // Both bounds hold however late this thread is: what arrived was sent before it closed, and what did not arrive was
     // still under way after it closed.
     @Test(arguments: [20, 175, 1_750])
@@ -45,24 +52,26 @@ extension KernelTests {
       let before = clock.now
       try stage.gate.renew(for: time)
       let after = clock.now
+      // A hypervisor can delay a tick. The lease then lasts longer, but never for more ticks.
+      let lastTick = kernelTime().map { $0 + time - LeaseGate.tick }
       var arrived: Set<Int> = []
-      var sent: [(before: ContinuousClock.Instant, after: ContinuousClock.Instant)] = []
+      var sent: [(isLate: Bool, after: ContinuousClock.Instant)] = []
       // Some datagrams must be sent after the lease has ended, even if this thread is delayed.
       var late = 0
       while late < 10 {
-        let start = clock.now
-        if start > after + time + LeaseGate.tick * 2 { late += 1 }
+        var isLate = clock.now > after + time
+        if isLate, let lastTick, let now = kernelTime() { isLate = now > lastTick }
+        if isLate { late += 1 }
         talk.send(sent.count)
-        sent.append((start, clock.now))
+        sent.append((isLate, clock.now))
         // At once, before they fill the receive buffer.
         while let number = talk.receive(within: .zero) { arrived.insert(number) }
         usleep(500)
       }
       while let number = talk.receive(within: .milliseconds(50)) { arrived.insert(number) }
-      let last = try #require(arrived.max())
       let firstLost = try #require(sent.indices.first { !arrived.contains($0) })
-      #expect(firstLost == last + 1, "once closed it stays closed")
-      #expect(sent[last].before <= after + time)
+      #expect(firstLost == arrived.count, "once closed it stays closed")
+      #expect(arrived.filter { sent[$0].isLate } == [])
       #expect(sent[firstLost].after >= before + time - LeaseGate.tick * 2)
       #expect(try stage.gate.remainingTime() == nil)
     }

@@ -14,7 +14,7 @@
 //
 // The kernel rounds a timeout down to whole milliseconds and whole ticks, and starts it at some moment during the call.
 // So a lease of length L ends between L − 2 ticks after the call began and L after it returned: up to two ticks early,
-// and never late.
+// and late only if the tick itself is, as when a hypervisor holds up the CPU that counts the ticks.
 
 import Base
 import CLinux
