@@ -1,9 +1,9 @@
 // The lease gate of a host's kernel: a set of addresses that is worth something only while a timed lease lives. The lease
 // is a chain: what has run out cannot be renewed, only begun anew, with nothing open.
 //
-// The kernel counts in ticks, from the last tick that it has seen and in whole ones: a lease ends up to two ticks early
-// and never late. It does not count while the host sleeps. A packet renews it with the longest of the gate's timeouts that fits, and
-// a transaction where none does.
+// The kernel counts in ticks, from the last tick that it has seen and in whole ones: a lease ends up to two ticks early.
+// A real tick can be late, which the model leaves out. The kernel does not count while the host sleeps. A packet renews
+// the lease with the longest of the gate's timeouts that fits, and a transaction where none does.
 
 import Base
 import Election
