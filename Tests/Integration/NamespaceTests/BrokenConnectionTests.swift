@@ -12,11 +12,7 @@ struct BrokenConnectionTests {
     var plan = DaemonPlan()
     plan.allowsRideThrough = false
     try Cluster<DaemonPlan>.inLab { pair in
-      for host in pair.hosts {
-        try pair.write(plan, on: host)
-        try pair.start(on: host)
-      }
-      try pair.waitUntilSettled(master: pair.alpha)
+      try pair.startAndSettle(plan)
       let connections = try (0..<5).map { _ in
         try Connection(from: pair.lab.clientNamespace, to: Lab.virtualAddress, servedIn: pair.alpha.namespace)
       }

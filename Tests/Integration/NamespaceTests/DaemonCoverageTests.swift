@@ -121,11 +121,7 @@ extension BatonTests {
         try pair.ip(beta, "link", "set", "ens3", "up")
         var plan = DaemonPlan()
         plan.otherName = "ens3"
-        for host in pair.hosts {
-          try pair.write(plan, on: host)
-          try pair.start(on: host)
-        }
-        try pair.waitUntilSettled(master: pair.alpha)
+        try pair.startAndSettle(plan)
         let (status, output) = try pair.baton(pair.alpha, "handover", "web")
         #expect(status == 0, "\(output)")
         try pair.waitUntilSettled(master: pair.beta)

@@ -14,11 +14,7 @@ extension BatonTests {
       plan.probes = "{ http: { http: \"http://127.0.0.1/health\", interval: 500ms, debounce: 60s } }"
       try Cluster<DaemonPlan>.inLab { pair in
         try pair.startServices()
-        for host in pair.hosts {
-          try pair.write(plan, on: host)
-          try pair.start(on: host)
-        }
-        try pair.waitUntilSettled(master: pair.alpha)
+        try pair.startAndSettle(plan)
         try pair.nft(pair.alpha, "add table inet wall; add chain inet wall in { type filter hook input priority 0; }")
         try pair.nft(pair.alpha, "add rule inet wall in tcp dport \(Service.port) reject with tcp reset")
         try pair.wait(for: "beta to hear of it") { pair.group(on: pair.beta)?.member("alpha")?.excusesFailure == true }

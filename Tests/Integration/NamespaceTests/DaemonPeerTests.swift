@@ -16,11 +16,7 @@ extension BatonTests {
         "{ http: { http: \"http://127.0.0.1/health\", interval: 200ms, timeout: 200ms, fall: 2, peers: \(rule) } }"
       try Cluster.inLab { pair in
         try pair.startServices()
-        for host in pair.hosts {
-          try pair.write(plan, on: host)
-          try pair.start(on: host)
-        }
-        try pair.waitUntilSettled(master: pair.alpha)
+        try pair.startAndSettle(plan)
         try pair.wait(for: "each to find the other's service well") {
           pair.hosts.allSatisfy { words(on: $0, pair) == ["passed"] }
         }

@@ -39,11 +39,7 @@ extension BatonTests {
   @Suite("Daemons with a provider")
   struct DaemonProviderTests {
     private func start(_ pair: Cluster<DaemonPlan>, _ plan: DaemonPlan, _ cloud: FileCloud) throws {
-      for host in pair.hosts {
-        try pair.write(plan, on: host)
-        try pair.start(on: host)
-      }
-      try pair.waitUntilSettled(master: pair.alpha)
+      try pair.startAndSettle(plan)
       try pair.wait(for: "the cloud to follow") { pair.group(on: pair.alpha)?.provider?.view == .here }
       #expect(cloud["holder"] == pair.alpha.name)
     }

@@ -53,11 +53,7 @@ struct GatewayTests {
   private func start(_ pair: Cluster<DaemonPlan>, with addresses: [String]) throws {
     var plan = DaemonPlan()
     plan.virtualAddresses = addresses
-    for host in pair.hosts {
-      try pair.write(plan, on: host)
-      try pair.start(on: host)
-    }
-    try pair.waitUntilSettled(master: pair.alpha)
+    try pair.startAndSettle(plan)
   }
 
   private func handOver(to host: Host, _ pair: Cluster<DaemonPlan>) throws {

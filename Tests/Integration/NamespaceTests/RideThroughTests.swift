@@ -232,11 +232,7 @@ struct RideThroughTests {
       try pair.lab.enableIPv6()
       var plan = DaemonPlan()
       (plan.virtualAddresses, plan.pingsVIP) = ([Lab.virtualAddress6 + "/64"], true)
-      for host in pair.hosts {
-        try pair.write(plan, on: host)
-        try pair.start(on: host)
-      }
-      try pair.waitUntilSettled(master: pair.alpha)
+      try pair.startAndSettle(plan)
       let connections = try Load(.checked(to: [Lab.virtualAddress6]), in: pair)
       try pair.wait(for: "the list") { pair.group(on: pair.beta)?.connections?.listed == connections.count }
       try pair.inject(.powerOff(pair.alpha))
