@@ -192,6 +192,8 @@ final class SimulatedHost {
   var lastUnattended: Int64 = .min / 2
   /// When its agents were killed, by the groups that they served.
   var crashes: [Int: [Int64]] = [:]
+  /// The groups that it served when it last lost its power.
+  var heldAtPowerOff: [Int] = []
   /// The agent is in the middle of a long stall.
   var isAway = false
   /// When the host last woke up from a suspension.

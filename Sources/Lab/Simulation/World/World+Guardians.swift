@@ -12,7 +12,7 @@ extension World {
   /// A service manager, or somebody, starts a guardian, and that starts an agent.
   func start(_ host: Int) {
     guard hosts[host].agent == nil else { return }
-    hosts[host].isPowered = true
+    powerOn(host)
     let watch = Watch.beginning(at: hosts[host].clock.time(at: now))
     hosts[host].guardian = Guardian(watch, isParent: true, began: now)
     feed(.timer, host)

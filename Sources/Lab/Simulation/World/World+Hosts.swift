@@ -13,10 +13,12 @@ extension World {
   func crash(_ host: Int) {
     guard let agent = hosts[host].agent else { return }
     hosts[host].kernel.forgetOperations(but: !agent.isStopped && hosts[host].luck.chance(0.5))
-    for group in agent.node.groups where group.needsLease {
-      if let index = plan.position(of: group.settings.name) { hosts[host].crashes[index, default: []].append(now) }
-    }
+    for group in heldGroups(of: host) { hosts[host].crashes[group, default: []].append(now) }
     gone(host, .signal(9), noticedIn: hosts[host].luck.span(.microseconds(100)...(.milliseconds(2))))
+  }
+
+  private func heldGroups(of host: Int) -> [Int] {
+    (hosts[host].agent?.node.groups ?? []).filter(\.needsLease).compactMap { plan.position(of: $0.settings.name) }
   }
 
   /// An agent that has left ends.
@@ -50,6 +52,7 @@ extension World {
   func powerOff(_ host: Int) {
     guard hosts[host].isPowered else { return }
     (hosts[host].isPowered, hosts[host].lastBootID) = (false, nil)
+    hosts[host].heldAtPowerOff = heldGroups(of: host)
     (hosts[host].isAsleep, hosts[host].hooksEnd) = (false, now)
     hosts[host].clock.goOn(at: now)
     hosts[host].agent = nil
@@ -60,6 +63,15 @@ extension World {
     endSpeaker(of: host)
     checks.promises.agentGone(host, self)
     look()
+  }
+
+  func powerOn(_ host: Int) {
+    guard !hosts[host].isPowered else { return }
+    hosts[host].isPowered = true
+    // A host that is back before the takeover looks to its peers like an agent that has crashed.
+    for group in hosts[host].heldAtPowerOff where answering(group: group).isEmpty {
+      hosts[host].crashes[group, default: []].append(now)
+    }
   }
 
   /// The host sleeps: its clock goes on, and nothing else. Or it stands still, and its clock with it, as a virtual machine that is
