@@ -34,11 +34,8 @@ extension KernelTests {
       return ticks.map { LeaseGate.tick * $0 }
     }
 
-    // Both bounds hold however late this thread is: what arrived was sent before it closed, and what did not arrive was
-    // still under way after it closed.
     @Test(arguments: [20, 175, 1_750])
     func itClosesByItselfInTime(milliseconds: Int) throws {
-      let time = Duration.milliseconds(milliseconds)
       let virtual = GateStage.v4
       let talk = try Talk(
         from: stage.pair.peer,
@@ -47,6 +44,16 @@ extension KernelTests {
         listening: virtual.address
       )
       #expect(talk.passes(), "the peer knows the way")
+      // On a busy machine, a short lease can end before the first datagram is sent.
+      let wasOpen = try (1...20).contains { _ in try watchLease(of: .milliseconds(milliseconds), with: talk) > 0 }
+      #expect(wasOpen)
+    }
+
+    /// Checks when a lease ends, and returns the number of datagrams that passed.
+    ///
+    /// Both bounds hold however late this thread is: what arrived was sent before the gate closed, and what did not
+    /// arrive was still under way after it closed.
+    private func watchLease(of time: Duration, with talk: Talk) throws -> Int {
       try stage.open(both)
       let clock = ContinuousClock()
       let before = clock.now
@@ -74,6 +81,7 @@ extension KernelTests {
       #expect(arrived.filter { sent[$0].isLate } == [])
       #expect(sent[firstLost].after >= before + time - LeaseGate.tick * 2)
       #expect(try stage.gate.remainingTime() == nil)
+      return arrived.count
     }
 
     @Test func aRenewalGivesNewTime() throws {
