@@ -12,6 +12,7 @@ extension Incident {
     let recent: [Incident] =
       world.judge.history?.incidents.filter { $0.order == nil && !$0.kind.isHarmless && $0.ended ?? .max > recently }
       ?? []
+    let heardAgain: Int64 = world.now + (fault.span + plan.interval).nanoseconds
     let victims: [Int] = world.judge.history?.incidents.map(\.host) ?? []
     let lastFiveMinutes: Range<Int64> = world.now - Duration.seconds(300).nanoseconds..<world.now
     let facts: [Circumstance.Fact: Bool] = [
@@ -26,6 +27,9 @@ extension Incident {
         $0.host == host && world.now <= $0.time.upperBound + Plan.hookGrace.nanoseconds
       },
       .overlapping: recent.contains { $0.host != host },
+      .pastRideThrough: recent.contains {
+        $0.host != host && heardAgain - $0.began > GroupSettings.defaultRideThrough.nanoseconds
+      },
       .relapse: recent.contains { $0.host == host },
       .master: host == group.lastServer,
       .standby: host != group.lastServer && members.contains(host),

@@ -78,6 +78,8 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case afterHook = "after-hook"
     /// It begins while another host still has a fault of its own, or has only just recovered.
     case overlapping
+    /// It lasts until the ride-through for another host's fault is over.
+    case pastRideThrough = "past-ride-through"
     /// It begins while the same host still has an earlier fault, or has only just recovered.
     case relapse
     // Its victim. With `shared`, all hosts have the fault.
