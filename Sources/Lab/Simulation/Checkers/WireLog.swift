@@ -62,9 +62,6 @@ final class WireLog {
 
   func willApply(_ command: Command, _ world: World) {
     switch command {
-    // A signal that finds no process does not stop one that starts in the same instant.
-    case .stop(let host) where world.hosts[host].agent != nil || world.hosts[host].guardian != nil:
-      stoppedAt[host] = world.now
     case .probe(let host, _, _, _, _), .load(let host, _): serviceChangedAt[host] = world.now
     case .link(let host, _, _): linkChangedAt[host] = world.now
     case .calm:
@@ -73,6 +70,9 @@ final class WireLog {
     default: break
     }
   }
+
+  /// Records that a process has read the signal to stop. An unread one is lost if its guardian is killed.
+  func readStop(on host: Int, _ world: World) { stoppedAt[host] = world.now }
 
   // MARK: Said
 

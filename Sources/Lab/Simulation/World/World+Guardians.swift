@@ -89,13 +89,16 @@ extension World {
 
   /// Sends a signal to the service: it goes to the guardian, or to an agent that has none.
   func signal(_ signal: Watch.Command, _ host: Int) {
-    guard hosts[host].guardian != nil else { return obey(.forward(signal), host) }
-    send(.input(signal == .stop ? .stop : .reload), host)
+    guard hosts[host].guardian == nil else { return send(.input(signal == .stop ? .stop : .reload), host) }
+    if signal == .stop, hosts[host].agent != nil { checks.wire.readStop(on: host, self) }
+    obey(.forward(signal), host)
   }
 
   private func hear(_ incoming: Guardian.Incoming, _ host: Int) {
     switch incoming {
-    case .input(let input): feed(input, host)
+    case .input(let input):
+      if case .stop = input { checks.wire.readStop(on: host, self) }
+      feed(input, host)
     case .beat(let beat):
       hosts[host].guardian?.obituaries = beat.obituaries
       feed(.beat(due: beat.due), host)
