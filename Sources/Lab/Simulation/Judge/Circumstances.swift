@@ -12,7 +12,7 @@ extension Incident {
     let recent: [Incident] =
       world.judge.history?.incidents.filter { $0.order == nil && !$0.kind.isHarmless && $0.ended ?? .max > recently }
       ?? []
-    let heardAgain: Int64 = world.now + (fault.span + plan.interval).nanoseconds
+    let unheard: Range<Int64> = world.now..<world.now + (fault.span + plan.interval).nanoseconds
     let victims: [Int] = world.judge.history?.incidents.map(\.host) ?? []
     let lastFiveMinutes: Range<Int64> = world.now - Duration.seconds(300).nanoseconds..<world.now
     let facts: [Circumstance.Fact: Bool] = [
@@ -28,7 +28,7 @@ extension Incident {
       },
       .overlapping: recent.contains { $0.host != host },
       .pastRideThrough: recent.contains {
-        $0.host != host && heardAgain - $0.began > GroupSettings.defaultRideThrough.nanoseconds
+        $0.host != host && unheard.contains($0.began + GroupSettings.defaultRideThrough.nanoseconds)
       },
       .relapse: recent.contains { $0.host == host },
       .master: host == group.lastServer,

@@ -78,7 +78,7 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case afterHook = "after-hook"
     /// It begins while another host still has a fault of its own, or has only just recovered.
     case overlapping
-    /// It lasts until the ride-through for another host's fault is over.
+    /// The ride-through for another host's fault runs out while it lasts.
     case pastRideThrough = "past-ride-through"
     /// It begins while the same host still has an earlier fault, or has only just recovered.
     case relapse
