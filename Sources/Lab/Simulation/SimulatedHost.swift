@@ -190,8 +190,6 @@ final class SimulatedHost {
   var floodEnds: Int64 = .min / 2
   /// When the agent last did not run, for a while or for good.
   var lastUnattended: Int64 = .min / 2
-  /// When its agents were killed, or seemed so to its peers, by the groups that they served.
-  var crashes: [Int: [Int64]] = [:]
   /// The groups that it served when it last lost its power.
   var heldAtPowerOff: [Int] = []
   /// The agent is in the middle of a long stall.

@@ -66,6 +66,16 @@ struct SweepTests {
     #expect((outcome.violation == nil) == isExcused)
   }
 
+  @Test(arguments: [("advance 1s", true), ("poweroff b", false)])
+  func `only deaths that end in a takeover make a crash loop`(first: String, isExcused: Bool) throws {
+    let entry = "fault some\n why It is so.\n finds connection-lost\n at-most 2 moves\n when stall crash-loop"
+    let death = "crash a; advance 50ms; start a; advance 20s"
+    let commands = "\(first); \(death); \(death); start b; advance 20s; inflict stall 1s on master"
+    let outcome = try Self.outcome(Self.withoutRideThrough, commands, entry)
+    let finding = try #require(outcome.findings.first { $0.symptom == .connectionLost })
+    #expect(finding.excuses.isEmpty != isExcused)
+  }
+
   @Test(arguments: [
     ("why No entry has begun.", 1), ("fault x\n why y\n finds nonsense", 3), ("fault x\n when stall|stal", 2),
     ("fault x\n when stall;", 2), ("fault x\nfault x", 2),

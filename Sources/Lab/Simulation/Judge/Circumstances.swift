@@ -14,7 +14,6 @@ extension Incident {
       ?? []
     let unheard: Range<Int64> = world.now..<world.now + (fault.span + plan.interval).nanoseconds
     let victims: [Int] = world.judge.history?.incidents.map(\.host) ?? []
-    let lastFiveMinutes: Range<Int64> = world.now - Duration.seconds(300).nanoseconds..<world.now
     let facts: [Circumstance.Fact: Bool] = [
       .long: fault.span > GroupSettings.defaultRideThrough,
       .brief: fault.span <= plan.interval * 5,
@@ -43,7 +42,7 @@ extension Incident {
       .handedOver: group.isHandedOver,
       .contestedHandover: world.judge.operators.contested.contains(group.index),
       .grownTimeout: world.checks.wire.intervals[host].last?.interval ?? .zero > plan.interval,
-      .crashLoop: world.hosts[host].crashes[group.index, default: []].count(where: lastFiveMinutes.contains) >= 2,
+      .crashLoop: world.judge.deaths.isLooping(GroupOnHost(host: host, group: group.index), now: world.now),
       .onSecond: group.lastServer != plan.best,
       .maintenance: !world.judge.operators.inMaintenance.isEmpty,
       .draining: !drainers.isEmpty,

@@ -8,6 +8,7 @@ final class Judge {
   /// Whether the scenario will ask for a verdict.
   let isExpected: Bool
   var operators = Operators()
+  var deaths = Deaths()
   /// When each hook ran, and where.
   var hooks: [(host: Int, time: ClosedRange<Int64>)] = []
   /// Nil until a fault is inflicted, and again after the verdict.

@@ -13,7 +13,10 @@ extension World {
   func crash(_ host: Int) {
     guard let agent = hosts[host].agent else { return }
     hosts[host].kernel.forgetOperations(but: !agent.isStopped && hosts[host].luck.chance(0.5))
-    for group in heldGroups(of: host) { hosts[host].crashes[group, default: []].append(now) }
+    for group in heldGroups(of: host) {
+      let hasSuccessor: Bool = answering(group: group).contains { $0 != host }
+      judge.deaths.note(at: GroupOnHost(host: host, group: group), hasSuccessor: hasSuccessor, now: now)
+    }
     gone(host, .signal(9), noticedIn: hosts[host].luck.span(.microseconds(100)...(.milliseconds(2))))
   }
 
@@ -70,7 +73,7 @@ extension World {
     hosts[host].isPowered = true
     // A host that is back before the takeover looks to its peers like an agent that has crashed.
     for group in hosts[host].heldAtPowerOff where answering(group: group).isEmpty {
-      hosts[host].crashes[group, default: []].append(now)
+      judge.deaths.note(at: GroupOnHost(host: host, group: group), hasSuccessor: false, now: now)
     }
   }
 

@@ -19,7 +19,9 @@ extension World {
     }
     guard case .transition(let group, let from, let to, let term, _) = event else { return }
     transcript.noteTransition(of: group, from: from, to: to, term: term, on: host)
-    if to == .master { promotions += 1 }
+    guard to == .master else { return }
+    promotions += 1
+    if let index = plan.position(of: group) { judge.deaths.noteMaster(GroupOnHost(host: host, group: index), now: now) }
   }
 
   private func measureOutages(after event: Event, _ host: Int) {
