@@ -23,6 +23,8 @@ struct Arbiter {
   var silentUntil: Int64 = .min / 2
 
   static let usualDelay: ClosedRange<Duration> = .microseconds(200)...(.milliseconds(2))
+  /// The lifetime that hosts ask for their leases. They renew them after a quarter of it.
+  static let lease: Duration = .seconds(2)
   /// How long its side on a host waits for an answer.
   static let patience: Duration = .milliseconds(500)
 

@@ -50,6 +50,8 @@ final class Agent {
   /// A change of the gate that the kernel has not come to in time yet, and the requests that it has not answered.
   var gateChange: GateChange?
   var gateSpan: Duration?
+  /// It or its guardian has read a signal to stop.
+  var isToldToStop: Bool = false
   /// Said that it may end.
   var hasLeft = false
   /// What it was told of whether anything can reach it.
@@ -98,7 +100,7 @@ final class Agent {
     self.incarnation = incarnation
     self.born = born
     outages = OutageLedger(node: node.settings.node.name, at: born)
-    claimant = Claimant(node.settings.claimant(incarnation: node.bootID, after: predecessor, span: .seconds(2)))
+    claimant = Claimant(node.settings.claimant(incarnation: node.bootID, after: predecessor, span: Arbiter.lease))
   }
 
   /// Whether it takes the next input now.

@@ -72,7 +72,10 @@ final class WireLog {
   }
 
   /// Records that a process has read the signal to stop. An unread one is lost if its guardian is killed.
-  func readStop(on host: Int, _ world: World) { stoppedAt[host] = world.now }
+  func readStop(on host: Int, _ world: World) {
+    stoppedAt[host] = world.now
+    world.hosts[host].agent?.isToldToStop = true
+  }
 
   // MARK: Said
 

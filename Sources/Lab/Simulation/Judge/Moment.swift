@@ -27,8 +27,7 @@ struct Moment: Equatable {
     impaired = all.filter { world.failsSecondProbe(of: group, on: $0) || group == 0 && world.load(on: $0) != .normal }
     let voters: [Int] = all.filter { index in
       let host: SimulatedHost = world.hosts[index]
-      return host.agent?.isStopped == false && host.port.works(on: plan.paths - 1)
-        && world.checks.wire.stoppedAt[index] < host.startedAt
+      return host.agent.map { !$0.isStopped && !$0.isToldToStop } == true && host.port.works(on: plan.paths - 1)
     }
     up = voters.filter { world.hosts[$0].port.works() }
     // Each node forms a majority with etcd.
