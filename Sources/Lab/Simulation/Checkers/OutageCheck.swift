@@ -108,7 +108,8 @@ final class OutageCheck {
       begin(group, host, command, within: outage, world)
     case .crash where world.hosts[host].guardian?.isStopped == false:
       // An agent that is back before `before-promote` has ended goes first, and runs its own.
-      begin(group, host, command, within: asking + (world.plan.hasHooks ? world.timing.rankDelay : .zero), world)
+      let rank: Duration = world.plan.hasHooks ? world.timing.rankDelay : .zero
+      begin(group, host, command, within: asking + rank + quorumLeaseWait(after: host, world), world)
     case .crash:
       let outage = printed + answerTime(world) + promise + ping
       begin(group, host, command, within: outage, world)
@@ -138,6 +139,14 @@ final class OutageCheck {
   /// How long it takes the arbiter to change its mind: somebody else may have changed an entry meanwhile.
   private func answerTime(_ world: World) -> Duration {
     world.plan.arbiterLoss == nil ? .zero : Arbiter.usualDelay.upperBound * 3
+  }
+
+  /// How long the master of another group may wait until etcd's vote covers its quorum lease. Docs/Design/Quorum.md#etcd
+  private func quorumLeaseWait(after host: Int, _ world: World) -> Duration {
+    let masters: [Int] = (0..<world.plan.groups).flatMap(world.answering(group:))
+    guard world.plan.arbiterLoss != nil, masters.contains(where: { $0 != host }) else { return .zero }
+    let lease: Duration = world.timing.lease + world.checks.wire.patience(in: world.now...world.now, world)
+    return max(lease - Arbiter.lease.scaled(by: 0.75 - Timing.drift), .zero)
   }
 
   private func begin(
