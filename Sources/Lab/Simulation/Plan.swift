@@ -273,6 +273,9 @@ package struct Plan: Hashable, Sendable {
   /// How often probes come to a result.
   var probeInterval: Duration { defaultProbe == nil ? max(.milliseconds(200), interval / 2) : .seconds(1) }
 
+  /// How much longer a hook's grace lasts for what peers report: `rise` attempts with their jitter, and a heartbeat.
+  var reportLag: Duration { peers == nil ? .zero : probeInterval.scaled(by: 1.1) * 2 + interval }
+
   /// What each host makes of the configuration. Most plans come again and again, so what was read is kept.
   func settings() throws(ConfigurationErrors) -> [ClusterSettings] {
     if let known = Self.read.withLock({ $0[self] }) { return known }

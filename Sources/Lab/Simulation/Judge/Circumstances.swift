@@ -14,6 +14,7 @@ extension Incident {
       ?? []
     let unheard: Range<Int64> = world.now..<world.now + (fault.span + plan.interval).nanoseconds
     let victims: [Int] = world.judge.history?.incidents.map(\.host) ?? []
+    let grace: Duration = Plan.hookGrace + plan.reportLag
     let facts: [Circumstance.Fact: Bool] = [
       .long: fault.span > GroupSettings.defaultRideThrough,
       .brief: fault.span <= plan.interval * 5,
@@ -22,9 +23,7 @@ extension Incident {
       .stalling: fault.hasStalls,
       .network: kind.port != nil,
       .probed: kind.failsProbe,
-      .afterHook: world.judge.hooks.contains {
-        $0.host == host && world.now <= $0.time.upperBound + Plan.hookGrace.nanoseconds
-      },
+      .afterHook: world.judge.hooks.contains { $0.host == host && world.now <= $0.time.upperBound + grace.nanoseconds },
       .overlapping: recent.contains { $0.host != host },
       .pastRideThrough: recent.contains {
         $0.host != host && unheard.contains($0.began + GroupSettings.defaultRideThrough.nanoseconds)
