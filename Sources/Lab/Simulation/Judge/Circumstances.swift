@@ -15,6 +15,8 @@ extension Incident {
     let unheard: Range<Int64> = world.now..<world.now + (fault.span + plan.interval).nanoseconds
     let victims: [Int] = world.judge.history?.incidents.map(\.host) ?? []
     let grace: Duration = Plan.hookGrace + plan.reportLag
+    let end: Int64 = world.now + fault.span.nanoseconds
+    let gateCloses: Int64? = world.hosts[host].kernel.gate.nextEnd(after: end - (Timing.kernelTick * 2).nanoseconds)
     let facts: [Circumstance.Fact: Bool] = [
       .long: fault.span > GroupSettings.defaultRideThrough,
       .brief: fault.span <= plan.interval * 5,
@@ -29,6 +31,7 @@ extension Incident {
         $0.host != host && unheard.contains($0.began + GroupSettings.defaultRideThrough.nanoseconds)
       },
       .relapse: recent.contains { $0.host == host },
+      .atLeaseEnd: gateCloses ?? .max <= end,
       .master: host == group.lastServer,
       .standby: host != group.lastServer && members.contains(host),
       .witness: !members.contains(host),

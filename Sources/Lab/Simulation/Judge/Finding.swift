@@ -82,6 +82,8 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case pastRideThrough = "past-ride-through"
     /// It begins while the same host still has an earlier fault, or has only just recovered.
     case relapse
+    /// It ends in the two ticks by which the kernel's lease may end before the agent's.
+    case atLeaseEnd = "at-lease-end"
     // Its victim. With `shared`, all hosts have the fault.
     case master, standby, witness, drainer, shared
     case masterLast = "master-last"
