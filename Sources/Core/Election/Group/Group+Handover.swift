@@ -120,7 +120,9 @@ extension Group {
   /// Whether a timed-out release must wait for the live successor to confirm that it has not taken over. The successor
   /// may be master already, and only its report lost.
   private func needsConfirmation(ofFailed handover: Handover, _ context: Context) -> Bool {
-    handover.phase == .release && !peers.hasReported(handover.peer, since: handover.deadline, context)
+    // A stall may have kept the release from leaving until after its deadline, so an earlier report denies nothing.
+    let sent: Instant = max(handover.deadline, context.wokeAt ?? handover.deadline)
+    return handover.phase == .release && !peers.hasReported(handover.peer, since: sent, context)
       && context.now < handover.deadline + timeout(context)
   }
 

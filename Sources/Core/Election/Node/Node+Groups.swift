@@ -41,6 +41,7 @@ extension Node {
       holdDownUntil: health.holdDownUntil,
       // Reconcile the peers' address assignments before any takeover.
       catchUpUntil: reconciliation.reviewAt.map { max($0, health.catchUpUntil ?? $0) } ?? health.catchUpUntil,
+      wokeAt: health.lastAbsence?.until,
       contactUntil: sessions.compactMap(\.contactUntil).max(),
       quorum: quorum,
       pingsVIP: settings.pingsVIP && settings.isGated,

@@ -47,6 +47,8 @@ package struct Context: Sendable {
   package var holdDownUntil: Instant?
   /// The time until which an agent that woke up late reads its queued heartbeats before it takes anything over.
   package var catchUpUntil: Instant?
+  /// When the agent woke up from its last stall of more than `Absence.shortest`.
+  var wokeAt: Instant?
   /// The deadline for waiting on a restarted peer whose heartbeats have arrived but are not accepted as fresh yet.
   package var contactUntil: Instant?
 
