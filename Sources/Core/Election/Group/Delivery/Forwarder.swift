@@ -138,12 +138,20 @@ struct Forwarder: Hashable, Codable, Sendable {
       return stop(rules.id, &pass)
     }
     var (term, head): (UInt64?, Int?) = (nil, nil)
-    if let drain, !isOffered {
+    if let drain, !isOffered || Self.isOfferOvertaken(peers, pass.context) {
       let isHandingOver: Bool = handover?.phase == .offer || handover?.phase == .release
       (term, head) = (drain.term, isHandingOver ? handover?.peer : peers.newest(of: peers.masters(pass.context)))
     }
     let needed: [Forwarding.Hop] = neededChain(before: term, head: head, peers, pass.context)
     if needed != chain { change(to: needed, pass.nextOperation(), of: rules.id, &pass) }
+  }
+
+  /// Whether a later master than the offerer forwards to this node. Forwarding to the offerer could then close a loop.
+  private static func isOfferOvertaken(_ peers: PeerTable, _ context: Context) -> Bool {
+    guard let offerer = peers.offerer(context), let offer = peers[offerer].record else { return false }
+    return peers.masters(context).contains { node in
+      node != offerer && peers[node].record.map { $0.forwards && $0.term >= offer.term } == true
+    }
   }
 
   private mutating func change(to new: [Forwarding.Hop], _ operation: UInt64, of group: WireID, _ pass: inout Pass) {
