@@ -14,6 +14,8 @@ final class DrainCheck {
   private var drains: [GroupOnHost: Int64] = [:]
   /// When the first drain of a stopping agent began. Its deadline also holds for the connections that come later.
   private var stops: [GroupOnHost: Int64] = [:]
+  /// The groups of which a host was master when it was told to stop, until it drains them. Its kernel may lag behind.
+  private var stoppedAsMaster: Set<GroupOnHost> = []
   /// When the first drain of each connection began, and since when its packets are dropped.
   private var drainedSince: [Int: Int64] = [:]
   private var droppedSince: [Int: Int64] = [:]
@@ -27,7 +29,12 @@ final class DrainCheck {
     switch command {
     case .calm: peaceBegins = world.now + Self.quiet(at: world.intervals.upperBound).nanoseconds
     // A second one ends the drain.
-    case .stop(let host): if world.hosts[host].agent?.node.isLeaving == true { peaceBegins = nil }
+    case .stop(let host) where world.hosts[host].agent?.node.isLeaving == true: peaceBegins = nil
+    case .stop(let host):
+      for group in world.hosts[host].agent?.node.groups ?? [] where group.isMaster {
+        guard let index = world.plan.position(of: group.settings.name) else { continue }
+        stoppedAsMaster.insert(GroupOnHost(host: host, group: index))
+      }
     case .start, .handover, .maintenance, .connect, .upgrade, .hooks(_, .quick), .reload(nil, .priority): break
     // No kernel does that: it is there to be found.
     case .drainFault(_, .ignore), .drainFault(_, .bounce), .drainFault(_, .answer): break
@@ -42,6 +49,7 @@ final class DrainCheck {
     for group in 0..<world.plan.groups {
       for host in world.draining(group: group) {
         let place = GroupOnHost(host: host, group: group)
+        if drains[place] == nil { stoppedAsMaster.remove(place) }
         found[place] = drains[place] ?? world.now
         judgeLength(of: place, since: drains[place] ?? world.now, world)
       }
@@ -77,14 +85,11 @@ final class DrainCheck {
   func follows(_ connection: ClientConnection, _ delivery: Delivery, _ world: World) {
     let number: Int = connection.number
     let host: SimulatedHost = world.hosts[connection.host]
+    let place = GroupOnHost(host: connection.host, group: connection.group)
     // A host that has the group back for good begins anew.
-    if host.agent?.node.isLeaving == false, host.answers(for: connection.address, at: world.now) {
-      drainedSince[number] = nil
-    }
-    if drainedSince[number] == nil {
-      let place = GroupOnHost(host: connection.host, group: connection.group)
-      drainedSince[number] = drains[place].map { stops[place] ?? $0 }
-    }
+    let isForGood: Bool = host.agent?.node.isLeaving == false || stoppedAsMaster.contains(place)
+    if isForGood, host.answers(for: connection.address, at: world.now) { drainedSince[number] = nil }
+    if drainedSince[number] == nil { drainedSince[number] = drains[place].map { stops[place] ?? $0 } }
     guard delivery == .dropped else { return droppedSince[number] = nil }
     let since: Int64 = droppedSince[number] ?? world.now
     droppedSince[number] = since
