@@ -31,9 +31,8 @@ final class DrainCheck {
     // A second one ends the drain.
     case .stop(let host) where world.hosts[host].agent?.node.isLeaving == true: peaceBegins = nil
     case .stop(let host):
-      for group in world.hosts[host].agent?.node.groups ?? [] where group.isMaster {
-        guard let index = world.plan.position(of: group.settings.name) else { continue }
-        stoppedAsMaster.insert(GroupOnHost(host: host, group: index))
+      for group in world.groups(of: host, where: \.isMaster) {
+        stoppedAsMaster.insert(GroupOnHost(host: host, group: group))
       }
     case .start, .handover, .maintenance, .connect, .upgrade, .hooks(_, .quick), .reload(nil, .priority): break
     // No kernel does that: it is there to be found.

@@ -13,15 +13,16 @@ extension World {
   func crash(_ host: Int) {
     guard let agent = hosts[host].agent else { return }
     hosts[host].kernel.forgetOperations(but: !agent.isStopped && hosts[host].luck.chance(0.5))
-    for group in heldGroups(of: host) {
+    for group in groups(of: host, where: \.needsLease) {
       let hasSuccessor: Bool = answering(group: group).contains { $0 != host }
       judge.deaths.note(at: GroupOnHost(host: host, group: group), hasSuccessor: hasSuccessor, now: now)
     }
     gone(host, .signal(9), noticedIn: hosts[host].luck.span(.microseconds(100)...(.milliseconds(2))))
   }
 
-  private func heldGroups(of host: Int) -> [Int] {
-    (hosts[host].agent?.node.groups ?? []).filter(\.needsLease).compactMap { plan.position(of: $0.settings.name) }
+  /// The plan's positions of those groups of a host's agent that meet a condition.
+  func groups(of host: Int, where condition: (Group) -> Bool) -> [Int] {
+    (hosts[host].agent?.node.groups ?? []).filter(condition).compactMap { plan.position(of: $0.settings.name) }
   }
 
   /// An agent that has left ends.
@@ -55,7 +56,7 @@ extension World {
   func powerOff(_ host: Int) {
     guard hosts[host].isPowered else { return }
     (hosts[host].isPowered, hosts[host].lastBootID) = (false, nil)
-    hosts[host].heldAtPowerOff = heldGroups(of: host)
+    hosts[host].heldAtPowerOff = groups(of: host, where: \.needsLease)
     (hosts[host].isAsleep, hosts[host].hooksEnd) = (false, now)
     hosts[host].clock.goOn(at: now)
     hosts[host].agent = nil
