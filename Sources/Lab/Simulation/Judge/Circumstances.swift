@@ -20,6 +20,7 @@ extension Incident {
     let facts: [Circumstance.Fact: Bool] = [
       .long: fault.span > GroupSettings.defaultRideThrough,
       .brief: fault.span <= plan.interval * 5,
+      .fleeting: fault.span <= plan.interval * 2,
       .repeated: fault.times > 1,
       .lasting: fault.isLasting,
       .stalling: fault.hasStalls,

@@ -72,6 +72,8 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
   package enum Fact: String, Hashable, Sendable, CaseIterable {
     // The fault. A long one outlasts the default ride-through, and a brief one no more than five intervals.
     case long, brief, repeated, lasting, stalling
+    /// It lasts no more than two intervals, so the agent's timers may be less than one interval late.
+    case fleeting
     /// It hits the network, or only a probe can notice it.
     case network, probed
     /// It begins while a hook runs on its host, or within 3 s after one.
