@@ -116,10 +116,10 @@ extension Group {
     if context.now < turn { return .turn(at: turn) }
     if isOverdue { return nil }
     let asked: Set<Int> = preVoters(of: backup, context)
-    if peers.lacksReport(context, from: { node, peer, _ in !asked.contains(node) && !peer.hasSpoken(since: earliest) })
-    {
-      return .missingReport
+    let lacksReport: Bool = peers.lacksReport(context) { node, peer, _ in
+      !asked.contains(node) && !peer.hasSpoken(since: earliest) && peer.isAwaited(since: turn, context)
     }
+    if lacksReport { return .missingReport }
     return isOutbid(context) ? .rivalClaim : nil
   }
 

@@ -216,7 +216,10 @@ extension Group {
         addresses.availability.fadingLink(settings, pass.context) == nil
       else { return .settled }
       // Fresh reports are needed first, since a healthy node may have taken the group after the release.
-      if peers.lacksReport(pass.context, from: { _, peer, _ in !peer.hasSpoken(since: release.at) }) {
+      let lacksReport: Bool = peers.lacksReport(pass.context) { _, peer, _ in
+        !peer.hasSpoken(since: release.at) && peer.isAwaited(since: release.at, pass.context)
+      }
+      if lacksReport {
         peers.request.send(&pass)
         return .settled
       }

@@ -79,7 +79,7 @@ extension Group {
     guard !better.isEmpty else { return .over }
     let start: Instant = promotion.permits.askPeers(since: pass.now, &pass)
     let isOpen: Bool = peers.lacksReport(pass.context) { node, peer, status in
-      better.contains(node) && !peer.hasAnswered(claimOf: start, status)
+      better.contains(node) && !peer.hasAnswered(claimOf: start, status) && peer.isAwaited(since: start, pass.context)
     }
     if isOpen { peers.request.send(&pass) }
     return isOpen ? .pending : .over

@@ -126,11 +126,11 @@ struct Forwarder: Hashable, Codable, Sendable {
   mutating func review(beside drain: Drain?, _ rules: DrainRules, _ pass: inout Pass) {
     guard !isIdle else { return }
     let (peers, handover, isDraining) = (rules.peers, rules.handover, drain?.stage == .running)
+    let offerer: Int? = peers.offerer(pass.context)
     // A draining node that reported ready and then refused the offer still heads the master's chain, until that master
     // takes the group back.
     let isOffered: Bool =
-      (rules.state == .backup || rules.state == .master) && peers.offerer(pass.context) != nil
-      && (handover?.phase != .refuse || isDraining)
+      (rules.state == .backup || rules.state == .master) && offerer != nil && (handover?.phase != .refuse || isDraining)
     if !isOffered { preparation = nil }
     // A master keeps forwarding even while it releases the group. Otherwise a draining node would give up just before
     // it can take the group back.
@@ -138,7 +138,7 @@ struct Forwarder: Hashable, Codable, Sendable {
       return stop(rules.id, &pass)
     }
     var (term, head): (UInt64?, Int?) = (nil, nil)
-    if let drain, !isOffered || Self.isOfferOvertaken(peers, pass.context) {
+    if let drain, !isOffered || Self.isOvertaken(offerer, peers, pass.context) {
       let isHandingOver: Bool = handover?.phase == .offer || handover?.phase == .release
       (term, head) = (drain.term, isHandingOver ? handover?.peer : peers.newest(of: peers.masters(pass.context)))
     }
@@ -147,8 +147,8 @@ struct Forwarder: Hashable, Codable, Sendable {
   }
 
   /// Whether a later master than the offerer forwards to this node. Forwarding to the offerer could then close a loop.
-  private static func isOfferOvertaken(_ peers: PeerTable, _ context: Context) -> Bool {
-    guard let offerer = peers.offerer(context), let offer = peers[offerer].record else { return false }
+  private static func isOvertaken(_ offerer: Int?, _ peers: PeerTable, _ context: Context) -> Bool {
+    guard let offerer, let offer = peers[offerer].record else { return false }
     return peers.masters(context).contains { node in
       node != offerer && peers[node].record.map { $0.forwards && $0.term >= offer.term } == true
     }
