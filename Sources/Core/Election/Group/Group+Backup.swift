@@ -117,7 +117,7 @@ extension Group {
     if isOverdue { return nil }
     let asked: Set<Int> = preVoters(of: backup, context)
     let lacksReport: Bool = peers.lacksReport(context) { node, peer, _ in
-      !asked.contains(node) && !peer.hasSpoken(since: earliest) && peer.isAwaited(since: turn, context)
+      !asked.contains(node) && !peer.hasSpoken(since: earliest) && awaits(peer, since: turn, context)
     }
     if lacksReport { return .missingReport }
     return isOutbid(context) ? .rivalClaim : nil

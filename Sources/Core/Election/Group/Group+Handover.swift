@@ -217,7 +217,7 @@ extension Group {
       else { return .settled }
       // Fresh reports are needed first, since a healthy node may have taken the group after the release.
       let lacksReport: Bool = peers.lacksReport(pass.context) { _, peer, _ in
-        !peer.hasSpoken(since: release.at) && peer.isAwaited(since: release.at, pass.context)
+        !peer.hasSpoken(since: release.at) && awaits(peer, since: release.at, pass.context)
       }
       if lacksReport {
         peers.request.send(&pass)

@@ -79,10 +79,21 @@ extension Group {
     guard !better.isEmpty else { return .over }
     let start: Instant = promotion.permits.askPeers(since: pass.now, &pass)
     let isOpen: Bool = peers.lacksReport(pass.context) { node, peer, status in
-      better.contains(node) && !peer.hasAnswered(claimOf: start, status) && peer.isAwaited(since: start, pass.context)
+      better.contains(node) && !peer.hasAnswered(claimOf: start, status) && awaits(peer, since: start, pass.context)
     }
     if isOpen { peers.request.send(&pass) }
     return isOpen ? .pending : .over
+  }
+
+  /// Whether a report that is due since `start` is still waited for. A peer that takes no part in the group cannot be
+  /// master, and gets one detection time: a witness's failure takes seconds to notice, and a peer that has dropped the
+  /// group never answers.
+  func awaits(_ peer: PeerRecord, since start: Instant, _ context: Context) -> Bool {
+    if peer.record?.priority != 0 { return true }
+    if context.now < start + context.timing.detectionTime(roundTrip: context.roundTrip) { return true }
+    // A node that needs the silent peer's vote may be the deaf one itself, and its claim would hold up the others.
+    let members: Int = peers.indices.count { context.peers[$0].isTwoWay && peers[$0].record?.priority != 0 }
+    return needsMajority && context.quorum?.isMajority(withPeers: members) == false
   }
 
   private mutating func obtainHook(for reason: Reason, _ pass: inout Pass) -> Wait {

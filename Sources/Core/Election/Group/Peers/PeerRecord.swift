@@ -56,13 +56,6 @@ package struct PeerRecord: Hashable, Codable, Sendable {
     record != nil || status.fingerprint != nil && status.fingerprint == spokenUnder
   }
 
-  /// Whether a report that is due since `start` is still waited for. A peer that takes no part in the group cannot be
-  /// master, and gets one detection time: a witness's failure takes seconds to notice, and a peer that has dropped the
-  /// group never answers.
-  func isAwaited(since start: Instant, _ context: Context) -> Bool {
-    record?.priority != 0 || context.now < start + context.timing.detectionTime(roundTrip: context.roundTrip)
-  }
-
   /// Whether the peer may be master: its last report says so, or its report was forgotten when it was declared dead.
   var mayBeMaster: Bool { record.map { $0.state == .master } ?? (spokenUnder != nil) }
 

@@ -27,9 +27,9 @@ package struct QuorumContext: Hashable, Sendable {
   static let arbiterMargin: Duration = .milliseconds(500)
 
   /// Whether this node, the peers in two-way contact and the arbiter together have a majority of the votes.
-  func hearsMajority(_ context: Context) -> Bool {
-    context.peers.count { $0.isTwoWay } + (isSuspended ? 0 : 1) + arbiterVotes >= majority
-  }
+  func hearsMajority(_ context: Context) -> Bool { isMajority(withPeers: context.peers.count { $0.isTwoWay }) }
+
+  func isMajority(withPeers count: Int) -> Bool { count + (isSuspended ? 0 : 1) + arbiterVotes >= majority }
 
   /// Whether no majority is possible without the arbiter, and the arbiter's lease is missing or about to expire.
   func lacksArbiter(_ context: Context) -> Bool {
