@@ -76,6 +76,11 @@ extension BatonTests {
         #expect(try pair.baton(alpha, "handover", "web").status == 0)
         #expect(try routing(pair, alpha) == [] && routing(pair, beta) == Self.all)
 
+        // Otherwise the next agent would not know of the handover, and alpha would preempt it.
+        try pair.wait(for: "beta to store the manual handover") {
+          (try? Tool.run(["cat", pair.runtime(of: beta) + "/state.json"]))?.contains(#""handovers""#) == true
+        }
+
         // The guardian cleans up, and the next agent finds nothing.
         let agent = try pair.agent(of: beta)
         kill(agent, SIGSTOP)
