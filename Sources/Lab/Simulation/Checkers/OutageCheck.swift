@@ -87,7 +87,7 @@ final class OutageCheck {
       return
     }
     for group in 0..<world.plan.groups where world.answering(group: group) == [host] {
-      guard isCalm(group, since: world.now - calm.nanoseconds, world) else { continue }
+      guard isCalm(group, on: host, since: world.now - calm.nanoseconds, world) else { continue }
       measure(command, host, group, world)
     }
   }
@@ -204,10 +204,12 @@ final class OutageCheck {
 
   // MARK: Calm
 
-  /// Whether the bounds apply: every host is healthy or long dead, and at least two are alive.
-  private func isCalm(_ group: Int, since: Int64, _ world: World) -> Bool {
+  /// Whether the bounds apply: every host is healthy or long dead, and another one can take over. An agent that is
+  /// stopping cannot, although its drain may keep it alive for long.
+  private func isCalm(_ group: Int, on master: Int, since: Int64, _ world: World) -> Bool {
     let living = world.hosts.filter { $0.agent != nil && $0.isPowered }
-    return living.count > 1 && world.plan.strangers.isEmpty && world.arbiter.isHealthy(at: world.now)
+    let hasSuccessor: Bool = living.contains { $0.index != master && $0.agent?.node.isLeaving == false }
+    return hasSuccessor && world.plan.strangers.isEmpty && world.arbiter.isHealthy(at: world.now)
       && !world.plan.isAnycast && world.plan.manual.isEmpty && world.routers.speakers.allSatisfy(\.refusing.isEmpty)
       && living.allSatisfy { host in
         guard let agent = host.agent, agent.isRunning, !host.isAsleep, host.lastUnattended <= since,
