@@ -113,12 +113,23 @@ struct Forwarder: Hashable, Codable, Sendable {
         reported[name] = record.drain.map { Report(term: $0.term) }
       } else if let last = former[name], pass.context.peers[node].knowsIncumbency,
         pass.context.peers[node].death != .shutdownNotice,
-        record == nil || record?.displaced?.node == pass.context.ids[pass.here]
+        record == nil || record?.displaced?.node == pass.context.ids[pass.here], !Self.isLeftOut(node, rules)
       {
         let since: Instant = last.absentSince ?? pass.now
         guard pass.wait(for: .forwarding, until: since + rules.settings.rideThrough) == .pending else { continue }
         reported[name] = Report(term: last.term, absentSince: since)
       }
+    }
+  }
+
+  /// Whether the group is being handed over without a silent node. That node may still forward to the successor, which
+  /// leaves it out of its chain, so forwarding to it could close a loop.
+  private static func isLeftOut(_ node: Int, _ rules: DrainRules) -> Bool {
+    if let handover = rules.handover, handover.phase == .offer { return handover.peer != node }
+    return rules.peers.indices.contains { other in
+      guard other != node, let record = rules.peers.report(of: other, rules.context) else { return false }
+      return (record.handover == .offer || record.handover == .release)
+        && record.handoverPeer != rules.context.ids[node]
     }
   }
 
