@@ -132,7 +132,9 @@ extension Group {
 
   /// Returns the term in which this node was master, if it may resume ahead of all ranks now or shortly. Nil otherwise.
   func precedence(_ context: Context) -> UInt64? {
-    guard ownership.isInterrupted || isChosen && wasLastMaster, !needsLease, case .native = election,
+    // A master that was stopped has no connections left and forwards nothing, so a draining node goes before it.
+    let isRestarted: Bool = isChosen && wasLastMaster && !peers.hasDrainer(since: nil, context)
+    guard ownership.isInterrupted || isRestarted, !needsLease, case .native = election,
       !ownership.isRelapse || probes.fault != nil || context.isInMaintenance, peers.incumbent(context) == nil,
       peers.liveMembers(of: settings, context).allSatisfy({ context.peers[$0].knowsIncumbency })
     else { return nil }
