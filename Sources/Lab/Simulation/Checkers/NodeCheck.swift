@@ -15,12 +15,15 @@ final class NodeCheck {
   private var asked: [[WireID: Set<UInt64>]]
   /// The host on which `master` or `before-promote` ended last, or `before-promote` began.
   private(set) var lastHooked: [WireID: Int] = [:]
+  /// The longest round trip that each agent has assumed since its start.
+  private var longestRoundTrips: [Duration]
   private var inputs = 0
 
   init(hosts: Int) {
     announcedAt = Array(repeating: [:], count: hosts)
     openQuestions = Array(repeating: [:], count: hosts)
     asked = Array(repeating: [:], count: hosts)
+    longestRoundTrips = Array(repeating: .zero, count: hosts)
   }
 
   /// Looks at a node that has just handled an input.
@@ -37,13 +40,14 @@ final class NodeCheck {
     }
     switch input {
     case .start:
-      (openQuestions[host], asked[host]) = ([:], [:])
+      (openQuestions[host], asked[host], longestRoundTrips[host]) = ([:], [:], .zero)
       world.checks.terms.begins(node, host, world)
       world.checks.wire.begins(host)
       world.checks.reasons.begins(host)
     case .heartbeat(let heartbeat):
       world.checks.terms.hears(heartbeat, node, host)
       world.checks.wire.heard(heartbeat, node, host, world)
+      longestRoundTrips[host] = max(longestRoundTrips[host], Self.roundTrip(of: node))
     case .hookEnded(let group): lastHooked[Plan.id(of: group)] = host
     case .hookFinished(let group, let operation, let refusal):
       asked[host][group]?.remove(operation)
@@ -97,14 +101,22 @@ final class NodeCheck {
     _ = twin.handle(.reach(agent.isReachable, through: agent.ownInterfaces), at: time, using: &dice)
     for (group, woken) in zip(node.groups, twin.groups)
     where group.publicState != woken.publicState || group.handover?.phase != woken.handover?.phase {
-      // It may still wait for two round trips that have since become shorter.
-      if let alarm = group.alarms.next, alarm.at - time <= .seconds(1) { continue }
+      // It may still wait for round trips that have since become shorter. A backup's turn has two for each rank.
+      let surplus: Duration = (longestRoundTrips[host] - Self.roundTrip(of: node)) * 2 * world.plan.nodes
+      if let alarm = group.alarms.next, alarm.at - time <= max(.seconds(1), alarm.alarm == .rankDelay ? surplus : .zero)
+      {
+        continue
+      }
       let wait: String = group.alarms.next.map { " before \($0.alarm), in \(($0.at - time).readable)" } ?? ""
       world.violate(
         "Oversight",
         "\(Plan.names[host]): \(group.settings.name) has something to do, and nothing wakes it\(wait)"
       )
     }
+  }
+
+  private static func roundTrip(of node: Node) -> Duration {
+    node.sessions.indices.reduce(.zero) { max($0, node.sessions[$1].worstRoundTrip) }
   }
 
   /// A host has begun to answer for a group: soon it must have said so to the neighbours, and again some seconds later.
