@@ -135,7 +135,11 @@ final class NodeCheck {
     guard let node = world.hosts[host].agent?.node, others.allSatisfy({ node.isTwoWay(with: $0) }),
       world.hosts[host].floodEnds < world.now
     else { return }
-    let span = world.timing.interval + .milliseconds(250)
+    // A stand-in that drains serves TCP until its kernel has answered, or its offer of 1.5 s has expired.
+    let isHeldUp: Bool = world.draining(group: group).contains {
+      others.contains($0) && world.hosts[$0].kernel.silentUntil > world.now
+    }
+    let span: Duration = world.timing.interval + .milliseconds(isHeldUp ? 1750 : 250)
     let promise = Promise.announcement(host: host, group: group, since: world.now, within: span)
     world.schedule(.due(promise), in: span)
   }
