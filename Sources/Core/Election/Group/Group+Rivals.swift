@@ -39,8 +39,10 @@ extension Group {
   private mutating func giveWay(to rival: Int, because reason: Reason, _ pass: inout Pass) -> RuleResult {
     switch reason {
     case .yieldedToSuccessor, .yieldedUnheard: noteInterruption(&pass)
-    case .yieldedToOldMaster where drainsBack(to: rival, &pass):
-      return handover == nil ? offer(to: rival, cause: .hiccup, &pass) : .settled
+    case .yieldedToOldMaster where drainsBack(to: rival, pass.context):
+      guard let handover else { return offer(to: rival, cause: .hiccup, &pass) }
+      if !isHolding { pass.wait(for: .phaseDeadline, until: handover.deadline) }
+      return .settled
     case .yieldedToOldMaster: giveBack(to: rival, &pass)
     // The whole network may have been down, which is no reason for the winner to restart anything.
     default: if settings.runHooks == .whenFinal { hooks.annul(settings, pass.context) }
@@ -62,14 +64,13 @@ extension Group {
 
   /// Whether this provisional master yields by a handover, so that its connections are drained. It does not if
   /// `before-` hooks are configured, since they would prolong the split brain.
-  private func drainsBack(to master: Int, _ pass: inout Pass) -> Bool {
+  private func drainsBack(to master: Int, _ context: Context) -> Bool {
     if let handover {
       // The offer's deadline also bounds the wait for the kernel, since the other master announces nothing meanwhile.
-      return handover.phase == .offer && handover.peer == master
-        && (isHolding || pass.wait(for: .phaseDeadline, until: handover.deadline) == .pending)
+      return handover.phase == .offer && handover.peer == master && (isHolding || context.now < handover.deadline)
     }
     return isHolding && settings.delivery.link?.drain != nil && settings.hookTimeout == .zero
-      && peers[master].refusedUntil == nil && isLossless(master, pass.context)
+      && peers[master].refusedUntil == nil && isLossless(master, context)
   }
 
   /// Raises the remaining master's term above all others, and announces the VIPs again once it is alone.
