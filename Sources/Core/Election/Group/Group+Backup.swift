@@ -232,7 +232,9 @@ extension Group {
   }
 
   private func takeoverReason(_ context: Context) -> Reason {
-    guard let former = handovers.lastMaster else { return .noMaster }
+    // A rival that was found deaf while this node was still master has never been noted as the last master.
+    let deafMaster: Int? = peers.indices.first { peers[$0].isDeaf && peers[$0].record?.state == .master }
+    guard let former = handovers.lastMaster ?? deafMaster else { return .noMaster }
     let name = context.names[former]
     guard context.peers[former].isAlive else {
       return context.peers[former].death.map { Reason(death: $0, of: name) } ?? .noMaster

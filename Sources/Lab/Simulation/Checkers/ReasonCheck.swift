@@ -97,7 +97,9 @@ final class ReasonCheck {
       else { return nil }
       return "it has heard that it is master"
     case .masterDeaf:
-      return world.hosts[other].port.since > 0 ? nil : "its port has always worked"
+      let addresses: [VirtualAddress] = (0..<world.plan.groups).flatMap(world.addresses(of:))
+      let isCutOff: Bool = !addresses.contains { world.carriesFrames(from: host, to: other, $0) }
+      return world.hosts[other].port.since > 0 || isCutOff ? nil : "its port has always worked, and frames reach it"
     default: return "that is no reason to take a group"
     }
   }
