@@ -110,6 +110,7 @@ extension PeerSession {
     case .alive(let lastHeard):
       guard now - lastHeard >= suspectAfter else { return .none }
       let next = now + timing.challengeSpacing
+      let start: Instant = max(now - timing.suspectAfter, listensSince ?? lastHeard)
       liveness = .suspect(
         Suspicion(
           lastHeard: lastHeard,
@@ -120,7 +121,7 @@ extension PeerSession {
           // The wait counts from when the silence is noticed, because time in which this agent was stalled proves
           // nothing. A peer with rare heartbeats is challenged for as long as any other, because its latency may have
           // grown meanwhile.
-          earliestVerdict: now + (timing.leaseRunsOut - timing.suspectAfter)
+          earliestVerdict: start + timing.leaseRunsOut
         )
       )
       return .challenge
@@ -189,7 +190,9 @@ extension PeerSession {
         suspicion.earliestVerdict = max(suspicion.earliestVerdict, end, now + Timing.catchUp)
       }
       liveness = .suspect(suspicion)
-    case .alive, .unheard, .dead:
+    case .alive:
+      listensSince = now
+    case .unheard, .dead:
       break
     }
   }
