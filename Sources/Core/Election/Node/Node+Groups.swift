@@ -30,7 +30,7 @@ extension Node {
       outdatedNodes: outdatedNodes,
       fingerprint: settingsIndex.fingerprint,
       startupDelay: settings.startupDelay,
-      roundTrip: sessions.map(\.worstRoundTrip).max() ?? .zero,
+      roundTrip: worstRoundTrip,
       speakingTime: speakingTime,
       pacing: settingsIndex.pacing,
       leaseEnds: lease.ends ?? now,
@@ -103,6 +103,9 @@ extension Node {
     counters.update(index, &groups[index])
     turn.hasRecounted = true
   }
+
+  /// The worst round trip to any peer.
+  package var worstRoundTrip: Duration { sessions.indices.reduce(.zero) { max($0, sessions[$1].worstRoundTrip) } }
 
   /// Whether the cached vote tally matches the votes of all groups. The simulator checks this invariant.
   package var isTallyRight: Bool {

@@ -24,7 +24,7 @@ extension Node {
   /// Challenges a silent peer or declares it dead, whichever is due.
   private mutating func judge(_ index: Int, _ turn: inout Turn, using generator: inout some RandomNumberGenerator) {
     let before = PeerStatus(sessions[index])
-    switch sessions[index].judge(at: turn.now) {
+    switch sessions[index].judge(at: turn.now, awakeSince: health.backlog?.lowerBound) {
     case .none: break
     case .challenge:
       for path in sessions[index].paths.indices {

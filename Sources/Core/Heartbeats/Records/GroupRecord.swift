@@ -225,6 +225,9 @@ package enum HandoverPhase: UInt8, Hashable, Sendable, CaseIterable, Codable {
   case refuse = 5
   /// Old master to successor: the addresses are gone from here, take them with this term.
   case release = 6
+
+  /// Whether the sender is giving the group to the named node.
+  package var isOfferOrRelease: Bool { self == .offer || self == .release }
 }
 
 /// Why a planned move was begun.

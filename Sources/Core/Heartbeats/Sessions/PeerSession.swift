@@ -56,8 +56,6 @@ package struct PeerSession: Hashable, Codable, Sendable {
   /// The boot id of the peer's admitted incarnation; nil until one is admitted.
   package private(set) var bootID: UInt64?
   package internal(set) var liveness: Liveness = .unheard
-  /// When this agent last woke from a stall. A suspended host may have missed heartbeats that renewed the peer's lease.
-  var listensSince: Instant?
   /// What the peer says of itself; nil before it was heard.
   package private(set) var report: PeerReport?
   /// The timeouts derived from the peer's announced interval, or from this node's interval until the peer is heard.

@@ -103,14 +103,17 @@ extension PeerSession {
   }
 
   /// Advances failure detection to `now`, and returns whether to challenge the peer or to treat it as dead.
-  package mutating func judge(at now: Instant) -> Judgement {
+  ///
+  /// - Parameter wakeUp: When this agent's last stall ended. A suspended host may have missed heartbeats that renewed
+  ///   the peer's lease.
+  package mutating func judge(at now: Instant, awakeSince wakeUp: Instant? = nil) -> Judgement {
     switch liveness {
     case .unheard, .dead:
       return .none
     case .alive(let lastHeard):
       guard now - lastHeard >= suspectAfter else { return .none }
       let next = now + timing.challengeSpacing
-      let start: Instant = max(now - timing.suspectAfter, listensSince ?? lastHeard)
+      let start: Instant = max(now - timing.suspectAfter, wakeUp ?? lastHeard)
       liveness = .suspect(
         Suspicion(
           lastHeard: lastHeard,
@@ -190,9 +193,7 @@ extension PeerSession {
         suspicion.earliestVerdict = max(suspicion.earliestVerdict, end, now + Timing.catchUp)
       }
       liveness = .suspect(suspicion)
-    case .alive:
-      listensSince = now
-    case .unheard, .dead:
+    case .alive, .unheard, .dead:
       break
     }
   }

@@ -47,7 +47,7 @@ final class NodeCheck {
     case .heartbeat(let heartbeat):
       world.checks.terms.hears(heartbeat, node, host)
       world.checks.wire.heard(heartbeat, node, host, world)
-      longestRoundTrips[host] = max(longestRoundTrips[host], Self.roundTrip(of: node))
+      longestRoundTrips[host] = max(longestRoundTrips[host], node.worstRoundTrip)
     case .hookEnded(let group): lastHooked[Plan.id(of: group)] = host
     case .hookFinished(let group, let operation, let refusal):
       asked[host][group]?.remove(operation)
@@ -102,7 +102,7 @@ final class NodeCheck {
     for (group, woken) in zip(node.groups, twin.groups)
     where group.publicState != woken.publicState || group.handover?.phase != woken.handover?.phase {
       // It may still wait for round trips that have since become shorter. A backup's turn has two for each rank.
-      let surplus: Duration = (longestRoundTrips[host] - Self.roundTrip(of: node)) * 2 * world.plan.nodes
+      let surplus: Duration = (longestRoundTrips[host] - node.worstRoundTrip) * 2 * world.plan.nodes
       if let alarm = group.alarms.next, alarm.at - time <= max(.seconds(1), alarm.alarm == .rankDelay ? surplus : .zero)
       {
         continue
@@ -113,10 +113,6 @@ final class NodeCheck {
         "\(Plan.names[host]): \(group.settings.name) has something to do, and nothing wakes it\(wait)"
       )
     }
-  }
-
-  private static func roundTrip(of node: Node) -> Duration {
-    node.sessions.indices.reduce(.zero) { max($0, node.sessions[$1].worstRoundTrip) }
   }
 
   /// A host has begun to answer for a group: soon it must have said so to the neighbours, and again some seconds later.

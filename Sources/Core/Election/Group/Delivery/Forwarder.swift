@@ -128,8 +128,7 @@ struct Forwarder: Hashable, Codable, Sendable {
     if let handover = rules.handover, handover.phase == .offer { return handover.peer != node }
     return rules.peers.indices.contains { other in
       guard other != node, let record = rules.peers.report(of: other, rules.context) else { return false }
-      return (record.handover == .offer || record.handover == .release)
-        && record.handoverPeer != rules.context.ids[node]
+      return record.handover.isOfferOrRelease && record.handoverPeer != rules.context.ids[node]
     }
   }
 
@@ -150,7 +149,7 @@ struct Forwarder: Hashable, Codable, Sendable {
     }
     var (term, head): (UInt64?, Int?) = (nil, nil)
     if let drain, !isOffered || Self.isOvertaken(offerer, peers, pass.context) {
-      let isHandingOver: Bool = handover?.phase == .offer || handover?.phase == .release
+      let isHandingOver: Bool = handover?.phase.isOfferOrRelease == true
       (term, head) = (drain.term, isHandingOver ? handover?.peer : peers.newest(of: peers.masters(pass.context)))
     }
     let needed: [Forwarding.Hop] = neededChain(before: term, head: head, peers, pass.context)

@@ -223,7 +223,7 @@ package struct PeerTable: Hashable, Codable, Sendable, RandomAccessCollection {
       guard let record = report(of: node, context), record.handoverPeer == context.ids[context.here] else {
         return false
       }
-      return record.handover == .offer || record.handover == .release
+      return record.handover.isOfferOrRelease
     }
   }
 
