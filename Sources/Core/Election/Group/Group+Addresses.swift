@@ -257,20 +257,18 @@ extension Group {
 
   /// Gives up the group if the kernel takes too long to add or remove the VIPs, so that another node can serve.
   /// Docs/Design/Election.md#takeover
-  mutating func decideSilentKernel(_ pass: inout Pass) -> RuleResult {
+  mutating func decideSilentKernel(grace: Duration = .zero, _ pass: inout Pass) -> RuleResult {
     guard case .master(let mastership) = state else { return .settled }
     let start: Instant = mastership.waitsSince ?? pass.now
     state.updateMastership { $0.waitsSince = start }
+    let timeout: Duration = pass.context.kernelTimeout + grace
     // A stall of this agent delays the kernel's replies too, so it restarts the wait, but only in the first seconds.
     let wakeUp: Instant = max(start, pass.context.catchUpUntil ?? start)
-    let end: Instant = max(wakeUp, min(wakeUp, start + Timing.stallGrace) + pass.context.kernelTimeout)
+    let end: Instant = max(wakeUp, min(wakeUp, start + Timing.stallGrace) + timeout)
     guard pass.wait(for: .kernel, until: end) == .over,
       !mayAnswerBehindTheKernel(pass.context), mayHaveSuccessor(pass.context)
     else { return .settled }
-    abandonAddresses(
-      because: "the kernel has not changed the addresses within \(pass.context.kernelTimeout.readable)",
-      &pass
-    )
+    abandonAddresses(because: "the kernel has not changed the addresses within \(timeout.readable)", &pass)
     return .changed
   }
 
@@ -280,6 +278,7 @@ extension Group {
     pass.journal(.addressesFailed(group: settings.name, cause))
     addresses.pause.refuse(because: cause, at: pass.now)
     handovers.current = nil
+    delivery.cancelDrain()
     terms.letGo()
     let removal: UInt64 = withdraw(settings.virtualAddresses, &pass)
     election.stop(settings, &pass)

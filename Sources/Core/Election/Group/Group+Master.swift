@@ -15,8 +15,12 @@ extension Group {
     case .releasing(_, let next, let retryAt):
       if let retryAt, pass.wait(for: .removalRetry, until: retryAt) == .over { release(next: next, &pass) }
       // In a handover the master serves until the VIPs are removed, so it may still have to yield to another master.
-      if case .handOver = next { return decideYielding(&pass) }
-      return decideSilentKernel(&pass)
+      guard case .handOver = next else { return decideSilentKernel(&pass) }
+      if decideYielding(&pass) == .changed { return .changed }
+      // With a drain it answers no ARP meanwhile, so the wait needs a bound. Giving up resets the connections, so its
+      // kernel gets as much extra time as the successor's.
+      guard delivery.keepsAddresses, !settings.delivery.isRouted else { return .settled }
+      return decideSilentKernel(grace: Forwarder.timeout, &pass)
     case .holding(let holding):
       reviewAnnouncements(holding, &pass)
       if decideRepairing(holding.repairs, &pass) == .changed { return .changed }
