@@ -26,17 +26,23 @@ struct Placement {
     let hasEnded: Bool = history.incidents.allSatisfy {
       $0.fault.isLasting && $0.host != home || ($0.ended ?? .max) < horizon - Self.returnTime.nanoseconds
     }
-    // Groups share the service, so a hook of another group's move may restart it.
-    let isRestarted: Bool =
-      world.restartTime > .zero && history.groups.contains { $0.index != group.index && !$0.moves.isEmpty }
-    if own.isEmpty, isRestarted { return [needlessMove] }
-    if own.isEmpty { return [needlessMove ?? reset(.needlessReset, on: home), drainLoss(besides: home)] }
+    if own.isEmpty {
+      return [
+        needlessMove ?? (isRestarted(on: home) ? nil : reset(.needlessReset, on: home)), drainLoss(besides: home),
+      ]
+    }
     guard areHiccups(own, of: home), hasEnded else { return [] }
     return [displacement(from: home) ?? reset(.connectionLost, on: home), drainLoss(besides: home)]
   }
 
   /// Enough for a group to return after a hiccup.
   private static let returnTime: Duration = .seconds(4)
+
+  /// Whether the hook of another group's move may have restarted the service on a host, which the groups share.
+  private func isRestarted(on host: Int) -> Bool {
+    world.hosts[host].hooks.restartTime > .zero
+      && history.groups.contains { $0.index != group.index && !$0.moves.isEmpty }
+  }
 
   /// The faults that give a host a reason to lose the group.
   private func troubles(of host: Int) -> [Incident] {
@@ -128,7 +134,7 @@ struct Placement {
   /// A draining host keeps its connections as a master does.
   private func drainLoss(besides home: Int) -> Finding? {
     guard let drainer = group.resets.first(where: { $0.host != home })?.host,
-      areHiccups(troubles(of: drainer), of: drainer)
+      areHiccups(troubles(of: drainer), of: drainer), !isRestarted(on: drainer)
     else { return nil }
     return reset(.drainLost, on: drainer)
   }
