@@ -1,6 +1,6 @@
 // What holds during drains. That a draining host answers no ARP or neighbour discovery is part of I2 (`AnswerCheck`).
 //
-// - Whatever happens, no frame loops, a draining host announces nothing, and a drain ends in time.
+// - Whatever happens, a draining host announces nothing, a drain ends in time, and no frame loops but for one known fault.
 // - Where nothing but planned moves has happened for a while, each connection has one host: its packets reach the one with its socket
 //   and no other, until it has been drained for the whole time. Only a host that stops without a successor may reset it earlier.
 
@@ -19,6 +19,8 @@ final class DrainCheck {
   /// When the first drain of each connection began, and since when its packets are dropped.
   private var drainedSince: [Int: Int64] = [:]
   private var droppedSince: [Int: Int64] = [:]
+  /// Since when the frames for each address go round.
+  private var loops: [VirtualAddress: Int64] = [:]
   /// From when on new connections must not break; nil from a fault until the next calm.
   private var peaceBegins: Int64? = 0
 
@@ -45,6 +47,7 @@ final class DrainCheck {
 
   func look(_ world: World) {
     var found: [GroupOnHost: Int64] = [:]
+    let formerLoops: [VirtualAddress: Int64] = exchange(&loops, with: [:])
     for group in 0..<world.plan.groups {
       for host in world.draining(group: group) {
         let place = GroupOnHost(host: host, group: group)
@@ -54,12 +57,22 @@ final class DrainCheck {
       }
       for address in world.addresses(of: group) {
         guard case .loops(let hosts) = world.deliver(nil, to: address) else { continue }
+        let since: Int64 = formerLoops[address] ?? world.now
+        loops[address] = since
+        if isKnownLoop(among: hosts, since: since, world) { continue }
         let names: String = hosts.map { Plan.names[$0] }.joined(separator: " and ")
         world.violate("Loop", "frames for \(address) go round between \(names)")
       }
     }
     drains = found
     stops = stops.merging(found) { first, _ in first }.filter { world.hosts[$0.key.host].agent?.node.isLeaving == true }
+  }
+
+  /// A known fault: each host drops a failed drainer from its chain by itself, and frames can loop until all have.
+  /// Docs/Design/Election.md#further-moves
+  private func isKnownLoop(among hosts: [Int], since: Int64, _ world: World) -> Bool {
+    let longest: Duration = Timing(interval: world.intervals.upperBound).gateTime
+    return hosts.count > 2 && world.now < peaceBegins ?? .max && world.now - since <= longest.nanoseconds
   }
 
   private func judgeLength(of place: GroupOnHost, since: Int64, _ world: World) {

@@ -11,7 +11,7 @@ package struct ForwardingPlan: Hashable, Sendable {
     package var interface: String
     package var addresses: [IPAddress]
     /// The MAC addresses of the draining nodes, usually one. A packet goes to the first; if it comes from one of them,
-    /// to the next; and if from the last, it stays here. So packets cannot loop.
+    /// to the next; and if from the last, it stays here. So packets cannot loop while the nodes agree on the hops.
     package var hops: [HardwareAddress]
     package var virtualMACs: [HardwareAddress]
     package var inlets: [Inlet] = []
