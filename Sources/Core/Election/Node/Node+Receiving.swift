@@ -65,6 +65,7 @@ extension Node {
       if !isLeaving { hear(heartbeat, from: index, &turn) }
       // A newly admitted peer gets the state of all groups at once, and again in the next few heartbeats.
       schedule.repeats = Self.repeatsOfAdmission
+      repeatSoon(at: turn.now)
       sendAll(to: index, response: heartbeat.challenge, &turn)
     case .accepted(let isNewest):
       if isNewest { noteContact(heartbeat, from: index, after: gap, at: turn.now) }
