@@ -22,6 +22,8 @@ struct Datagram {
   var isDamaged = false
   /// Put there by an attacker without the key.
   var isHostile = false
+  /// Whether it is an attacker's copy of a datagram that never arrived.
+  var wasLost: Bool = false
   /// Whether a full queue holds it up for so long that the ledger counts it as lost.
   var isQueued: Bool = false
 }

@@ -108,7 +108,7 @@ extension World {
       handle(.addressesLost(group: group?.id ?? former, addresses), host)
     case .input(let input): handle(input, host)
     case .datagram(let datagram):
-      guard let agent = hosts[host].agent else { return }
+      guard let agent = hosts[host].agent, !hasBecomeFresh(datagram) else { return }
       let strangers = agent.node.rejected.unadmitted
       do throws(HeartbeatCodec.Refusal) {
         let heartbeat = try codec.decode(datagram.bytes)

@@ -37,6 +37,11 @@ extension World {
     return max(.seconds(3), rhythm * 3)
   }
 
+  /// Whether a lost datagram that is replayed is no longer stale, because its sender has lengthened its interval since.
+  func hasBecomeFresh(_ datagram: Datagram) -> Bool {
+    datagram.wasLost && datagram.sentAt >= now - staleAge(ofHeartbeatsFrom: datagram.route.from).nanoseconds
+  }
+
   private func hostile(_ attack: Command.Attack, _ host: Int) -> Datagram? {
     switch attack {
     case .replay:
@@ -52,7 +57,9 @@ extension World {
               && max(hosts[datagram.route.from].wokeAt, hosts[host].wokeAt) < min(datagram.sentAt, heardAt))
       }
       guard let choice = choices.randomElement(using: &dice) else { return nil }
-      return disguised(choice.datagram, to: host)
+      var replay: Datagram = disguised(choice.datagram, to: host)
+      replay.wasLost = !choice.isDelivered
+      return replay
     case .reflect:
       guard let choice = network.recordings.randomElement(using: &dice) else { return nil }
       let isOwn = choice.datagram.route.to == host
