@@ -76,7 +76,8 @@ final class NodeCheck {
       world.violate("Hooks", "\(Plan.names[host]) asks a hook, and lets one go on that nobody waits for")
     }
     if plan.hasQuorum, !node.isTallyRight { world.violate("Tally", "\(Plan.names[host]) has miscounted its votes") }
-    let time = world.hosts[host].clock.time(at: world.now)
+    // The node's time can be nanoseconds ahead of the host's clock, and must not run backwards.
+    let time: Instant = agent.lastTime
     // A node that has left evaluates nothing more: its last effects release its groups.
     if let ends = agent.leaseEnds, time >= ends, !node.hasLeft, node.groups.contains(where: \.isHolding) {
       world.violate("Lease", "\(Plan.names[host]) finds its lease over and goes on holding a group")
