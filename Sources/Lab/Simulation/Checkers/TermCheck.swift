@@ -92,9 +92,10 @@ final class TermCheck {
     guard !record.isAnycast, let rival = heardTerms[host][record.id], record.term <= rival else { return }
     // A stand-in that is giving the group back does not stay.
     guard record.handover != .offer || record.cause != .hiccup else { return }
-    let node = world.hosts[host].agent?.node
-    let isHolding = node?.index(of: record.id).map { node?.groups[$0].isHolding == true } ?? false
-    if isHolding, world.answering(group: group) == [host] {
+    guard let node = world.hosts[host].agent?.node, let index = node.index(of: record.id) else { return }
+    // Nor does one that may yet yield to a master that has served all along, and has not heard that this one yielded first.
+    let mayYield: Bool = node.groups[index].peers.contains { $0.record?.state == .master && $0.record?.servesOn != nil }
+    if node.groups[index].isHolding, !mayYield, world.answering(group: group) == [host] {
       world.violate(
         "Terms",
         "\(Plan.names[host]) stays master in term \(record.term), and has heard a rival say \(rival)"
