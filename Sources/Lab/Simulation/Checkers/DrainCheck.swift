@@ -72,7 +72,8 @@ final class DrainCheck {
   /// Docs/Design/Election.md#further-moves
   private func isKnownLoop(among hosts: [Int], since: Int64, _ world: World) -> Bool {
     let longest: Duration = Timing(interval: world.intervals.upperBound).gateTime
-    return hosts.count > 2 && world.now < peaceBegins ?? .max && world.now - since <= longest.nanoseconds
+    let hasFailed: Bool = hosts.contains { world.hosts[$0].agent == nil }
+    return hosts.count > 2 && hasFailed && world.now - since <= longest.nanoseconds
   }
 
   private func judgeLength(of place: GroupOnHost, since: Int64, _ world: World) {
