@@ -16,6 +16,9 @@ struct FirewallGuideTests {
     try Firewall.inLab { firewall in
       try firewall.handOver(to: firewall.pair.beta)
       try firewall.expectTraffic()
+      // A second commit would delete the live entries for a moment, which resets a connection only now and then.
+      try firewall.pair.wait(for: "the master hook") { firewall.conntrackdLog.contains("flushing caches") }
+      #expect(firewall.conntrackdLog.ranges(of: "committing").count == 1)
     }
   }
 
@@ -35,8 +38,8 @@ struct FirewallGuideTests {
   }
 
   @Test("Without before-promote, the new master resets them")
-  func commitsTooLate() throws {
-    try Firewall.inLab(commitsEarly: false) { firewall in
+  func withoutCommit() throws {
+    try Firewall.inLab(commits: false) { firewall in
       // If a client's packet comes first, the new master translates it as the old one did, and the connection goes on.
       firewall.stopClients()
       try firewall.handOver(to: firewall.pair.beta)
@@ -83,10 +86,10 @@ private struct Firewall {
         if received >= 50: received = 0; print(".", end="", flush=True)
     """
 
-  static func inLab(commitsEarly: Bool = true, _ body: (Firewall) throws -> Void) throws {
+  static func inLab(commits: Bool = true, _ body: (Firewall) throws -> Void) throws {
     try Cluster.inLab(paths: 2) { pair in
       var firewall = Firewall(pair: pair)
-      for host in pair.hosts { try firewall.setUp(host, commitsEarly: commitsEarly) }
+      for host in pair.hosts { try firewall.setUp(host, commits: commits) }
       try pair.start(on: pair.alpha)
       try pair.wait(for: "alpha to be master") { pair.group(on: pair.alpha)?.state == .master }
       try pair.start(on: pair.beta)
@@ -97,6 +100,7 @@ private struct Firewall {
   }
 
   var logs: [String] { ends.map { Files.text(of: $0.logPath) ?? "" } }
+  var conntrackdLog: String { Files.text(of: pair.beta.directory + "/conntrackd.log") ?? "" }
 
   func handOver(to host: Host) throws {
     let result: (status: Int, output: String) = try pair.baton(host, "handover", "gateway", "--to", host.name)
@@ -135,14 +139,14 @@ private struct Firewall {
       ("10.1.0.254", Lab.virtualAddress), ("10.2.0.254", Self.outerAddress), ("10.1.0.", "10.77.0."),
       ("192.0.2.11", host.addresses[0]), ("192.0.2.12", peer.addresses[0]),
       ("on lan", "on eth0"), ("on wan", "on eth1"), ("\"wan\"", "\"eth1\""),
-      ("/var/lock", host.directory), ("/var/run", host.directory), ("Syslog on", "Syslog off"),
-      ("Systemd on", "Systemd off"),
+      ("/var/lock", host.directory), ("/var/run", host.directory),
+      ("Syslog on", "LogFile \(host.directory)/conntrackd.log"), ("Systemd on", "Systemd off"),
       ("/etc/baton/conntrackd-hook", "\(host.directory)/conntrackd-hook, \(host.directory)/conntrackd.conf"),
     ]
     return replacements.reduce(String(block.drop { $0 != "\n" })) { $0.replacing($1.0, with: $1.1) }
   }
 
-  private mutating func setUp(_ host: Host, commitsEarly: Bool) throws {
+  private mutating func setUp(_ host: Host, commits: Bool) throws {
     let inHost: [String] = ["ip", "netns", "exec", host.namespace]
     try Tool.run(inHost + ["sysctl", "-qw", "net.ipv4.ip_forward=1"])
     try Tool.run(inHost + ["nft", "-f", "-"], input: try block(with: "table ip nat", for: host))
@@ -152,11 +156,7 @@ private struct Firewall {
     try pair.wait(for: "conntrackd on \(host.name)") { (try? Tool.run(conntrackd(on: host) + ["-s"])) != nil }
     let head: Substring = DaemonPlan().text(for: host, in: pair.lab).split(separator: "groups:")[0]
     var group: String = try block(with: "gateway:", for: host)
-    if !commitsEarly {
-      // On a busy machine the talkers may send nothing before a prompt `master` hook has committed.
-      group.replace(/\ *before-promote.*\n/, with: "")
-      group.replace("master: [", with: #"master: [/bin/sh, -c, 'sleep 1; exec "$0" "$@"', "#)
-    }
+    if !commits { group.replace(/\ *before-promote.*\n/, with: "") }
     try Files.write(head + group, to: pair.configurationPath(on: host))
   }
 
