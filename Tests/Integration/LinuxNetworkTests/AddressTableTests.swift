@@ -38,6 +38,23 @@ extension KernelTests {
       #expect(shown.map(\.deprecated) == [nil, true])
     }
 
+    @Test(arguments: ["d0", "lo"], [0x2001_0db8, 0xfe80_0000] as [UInt128])
+    func anIPv6AddressIsLocalOnceAdded(interface: String, prefix: UInt128) throws {
+      try namespace.ip(["link set lo up"])
+      let index = try #require(try table.links().first { $0.name == interface }).index
+      // The more there are, the further the kernel's worker falls behind.
+      let addresses = (1...64).map {
+        VirtualAddress(address: IPAddress(v6: prefix << 96 | $0), prefixLength: 128, interface: interface)
+      }
+      for _ in 1...20 {
+        let route = try namespace.run { [table] in
+          #expect(table.add(addresses) == [])
+          return try Route.find(to: addresses[63].address, through: index)
+        }
+        try #require(route.isLocal && table.remove(addresses) == [])
+      }
+    }
+
     @Test func aSecondAddIsASuccess() throws {
       #expect(table.add([v4, v6]) == [])
       let before = try table.addresses()

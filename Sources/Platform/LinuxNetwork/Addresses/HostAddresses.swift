@@ -73,13 +73,16 @@ struct HostAddresses: ~Copyable, Sendable {
       return try AddressRequest(entry).add(lifetime: lifetime, isKnown: isKnown, options: options[address.identity])
     }
     takeOver(addresses, places, lifetime, &outcomes)
+    var newestIPv6: (address: IPAddress, index: Int32)?
     for (address, outcome) in zip(addresses, outcomes) {
       guard let index = try? places.index(of: address) else { continue }
       guard outcome == nil else {
         if held[address] != index { prefixes.forget(address.address, on: index) }
         continue
       }
-      if self.held.updateValue(index, forKey: address) != index { routes.note(address, on: detours[address] ?? index) }
+      guard self.held.updateValue(index, forKey: address) != index else { continue }
+      routes.note(address, on: detours[address] ?? index)
+      if address.address.family == .v6 { newestIPv6 = (address.address, index) }
     }
     if !coming.isEmpty { settleServices() }
     if prefixes.isUnsettled { settlePrefixes() }
@@ -90,6 +93,8 @@ struct HostAddresses: ~Copyable, Sendable {
       let isRefresh = addresses.allSatisfy { held[$0] != nil }
       routing.install(with: addresses, isRefresh: isRefresh, over: &socket) { [held = self.held] in held[$0] != nil }
     }
+    // The kernel's worker goes in order, so the last address stands for all.
+    if let newestIPv6 { Route.awaitLocal(newestIPv6.address, on: newestIPv6.index, over: &socket) }
     return outcomes
   }
 

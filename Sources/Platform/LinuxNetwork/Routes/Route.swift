@@ -31,6 +31,25 @@ package struct Route: Hashable, Sendable {
     from source: IPAddress? = nil
   ) throws(Errno) -> Route {
     var socket = try NetlinkSocket()
+    return try find(to: target, through: interface, from: source, over: &socket)
+  }
+
+  /// Waits up to 50 ms for the local route of a new IPv6 address. The kernel adds it after its acknowledgement, in a
+  /// worker that a busy host delays, and drops the address's packets until then.
+  static func awaitLocal(_ address: IPAddress, on interface: Int32, over socket: inout NetlinkSocket) {
+    let limit: Instant = BootClock.now + .milliseconds(50)
+    while (try? find(to: address, through: interface, from: nil, over: &socket))?.isLocal != true {
+      guard BootClock.now < limit else { return }
+      usleep(100)
+    }
+  }
+
+  private static func find(
+    to target: IPAddress,
+    through interface: Int32?,
+    from source: IPAddress?,
+    over socket: inout NetlinkSocket
+  ) throws(Errno) -> Route {
     var header = rtmsg()
     header.rtm_family = UInt8(target.family == .v4 ? AF_INET : AF_INET6)
     header.rtm_dst_len = UInt8(target.width)

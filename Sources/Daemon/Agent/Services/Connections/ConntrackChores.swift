@@ -2,7 +2,6 @@
 
 import Base
 import Election
-import Glibc
 import LinuxNetwork
 import Settings
 import System
@@ -63,7 +62,6 @@ struct ConntrackChores: Equatable, Sendable {
 
   /// Corrects the conntrack table. Blocks for as long as reading the table takes.
   func carryOut(_ settings: ClusterSettings) throws(SystemError) {
-    awaitLocalRoute()
     let vips: [VirtualAddress] = settings.groups.flatMap(\.virtualAddresses)
     let virtual = Set<IPAddress>(vips.map(\.address))
     let present: [InterfaceAddress] = InterfaceAddress.all()
@@ -93,14 +91,5 @@ struct ConntrackChores: Equatable, Sendable {
   private static func canPassElsewhere(_ entry: ConntrackEntry, own: Set<IPAddress>, virtual: Set<IPAddress>) -> Bool {
     !virtual.contains(entry.source) && !virtual.contains(entry.replySource)
       && ![entry.source, entry.destination, entry.replySource, entry.replyDestination].contains(where: own.contains)
-  }
-
-  /// Waits up to 100 ms until new IPv6 VIPs have their local routes. Before that, a deleted flow would get the same
-  /// wrong conntrack entry again.
-  private func awaitLocalRoute() {
-    let limit: Instant = BootClock.now + .milliseconds(100)
-    for (address, move) in moves where move == .arrived && address.family == .v6 && !address.isLinkLocal {
-      while BootClock.now < limit, (try? Route.find(to: address, through: nil))?.isLocal != true { usleep(1_000) }
-    }
   }
 }

@@ -208,7 +208,6 @@ final class Kernel: Sendable {
   private func add(_ addresses: [VirtualAddress], for lifetime: Duration) -> [AddressFailure]? {
     guard isTimely else { return nil }
     let failures = table.add(addresses, lifetime: lifetime)
-    if failures.isEmpty { Self.awaitLocalRoute(addresses) }
     guard isTimely else {
       // Another node may hold the VIPs by now.
       _ = table.remove(addresses)
@@ -217,16 +216,6 @@ final class Kernel: Sendable {
       return nil
     }
     return failures
-  }
-
-  /// Waits up to 50 ms for the local route of an IPv6 VIP on `lo`, which the kernel adds later, in a worker and in
-  /// order. A router that learnt of the VIP before that would send to a host that does not answer.
-  private static func awaitLocalRoute(_ addresses: [VirtualAddress]) {
-    guard let last = addresses.last(where: { $0.address.family == .v6 && $0.interface == "lo" }) else { return }
-    let limit: Instant = BootClock.now + .milliseconds(50)
-    while (try? Route.find(to: last.address, through: nil))?.isLocal != true, BootClock.now < limit {
-      usleep(200)
-    }
   }
 
   private static func summary(_ failures: [AddressFailure]) -> String? {
