@@ -51,13 +51,14 @@ extension SmallCluster.Host {
 
 @Suite("A drain")
 struct DrainTests {
-  @Test func `opens the gate for a virtual MAC before the kernel has added the VIPs`() throws {
+  @Test func `opens the gate for a virtual MAC before it adds the VIPs`() throws {
     var plan = Plan()
     (plan.nodes, plan.preempt) = (2, false)
     var cluster = try SmallCluster(plan) { $0.delivery = .link(.init(virtualMAC: .router(51), drain: .seconds(3))) }
     cluster.forgetEffects()
     cluster.move(from: 0, to: "b")
-    #expect(cluster[1].did("beginLease", "openGate") == ["beginLease", "openGate", "openGate"])
+    let effects = cluster[1].did("beginLease", "openGate", "addAddresses")
+    #expect(effects == ["beginLease", "openGate", "addAddresses", "openGate"])
   }
 
   @Test func `keeps the VIPs under the lease until the last connection has ended`() throws {

@@ -17,12 +17,16 @@ extension Node {
     }
   }
 
-  /// Opens the gate for the groups that were taken in this turn and cannot wait for the kernel's answer.
+  /// Opens the gate for the groups that were taken in this turn and cannot wait for the kernel's answer. Their VIPs are
+  /// added after that, since another thread adds them while this one may be preempted.
   mutating func openGatesEarly(_ turn: inout Turn) {
     guard let ends = lease.runningEnd else { return }
-    for case .addAddresses(let id, _, _) in turn.outbox.effects {
-      guard let position = index(of: id), groups.ask(position, { $0.opensGateEarly }) else { continue }
-      turn.outbox.effects.append(.openGate(groups[position].settings.virtualAddresses, until: ends))
+    for place in turn.outbox.effects.indices.reversed() {
+      guard case .addAddresses(let id, _, _) = turn.outbox.effects[place], let position = index(of: id),
+        groups.ask(position, { $0.opensGateEarly })
+      else { continue }
+      let addition: Effect = turn.outbox.effects.remove(at: place)
+      turn.outbox.effects += [.openGate(groups[position].settings.virtualAddresses, until: ends), addition]
     }
   }
 
