@@ -143,8 +143,9 @@ struct Forwarder: Hashable, Codable, Sendable {
       (rules.state == .backup || rules.state == .master) && offerer != nil && (handover?.phase != .refuse || isDraining)
     if !isOffered { preparation = nil }
     // A master keeps forwarding even while it releases the group. Otherwise a draining node would give up just before
-    // it can take the group back.
-    guard rules.allowsTwoHosts, isOffered || rules.state == .master || rules.mayResume || isDraining else {
+    // it can take the group back. An offer keeps only the chain that was set up for it: the peers drop a node whose drain
+    // has ended, and its older chain could then close a loop.
+    guard rules.allowsTwoHosts, preparation != nil || rules.state == .master || rules.mayResume || isDraining else {
       return stop(rules.id, &pass)
     }
     var (term, head): (UInt64?, Int?) = (nil, nil)
