@@ -2,6 +2,7 @@
 // do late, when nobody waits for it any more, and what it did may never be heard of.
 
 import Base
+import Election
 import Etcd
 
 /// The store, as etcd is one.
@@ -95,6 +96,15 @@ enum ArbiterEvent {
 }
 
 extension World {
+  /// As whom a new agent claims votes. The daemon replaces its client when a reload adds the arbiter. This one lasts, so
+  /// it takes its keys from the file that has the arbiter.
+  func identity(of node: Node, on host: Int) -> Claimant.Identity {
+    var arbitrated: Plan = plan
+    if plan.arbiterLoss != nil { arbitrated.hasQuorum = true }
+    return ((try? settings(of: host, arbitrated)) ?? node.settings)
+      .claimant(incarnation: node.bootID, after: hosts[host].lastBootID, span: Arbiter.lease)
+  }
+
   /// Lets a host's side of the arbiter go on.
   func pursueClaims(_ host: Int) {
     guard let agent = hosts[host].agent, plan.arbiterLoss != nil else { return }

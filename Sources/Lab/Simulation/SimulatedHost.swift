@@ -94,13 +94,12 @@ final class Agent {
     }
   }
 
-  /// - Parameter predecessor: The boot id of the last agent since the host's boot.
-  init(node: Node, after predecessor: UInt64?, incarnation: Int, born: Instant) {
+  init(node: Node, claimingAs identity: Claimant.Identity, incarnation: Int, born: Instant) {
     self.node = node
     self.incarnation = incarnation
     self.born = born
     outages = OutageLedger(node: node.settings.node.name, at: born)
-    claimant = Claimant(node.settings.claimant(incarnation: node.bootID, after: predecessor, span: Arbiter.lease))
+    claimant = Claimant(identity)
   }
 
   /// Whether it takes the next input now.

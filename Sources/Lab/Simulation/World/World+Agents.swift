@@ -36,7 +36,7 @@ extension World {
       at: hosts[host].clock.time(at: now)
     )
     let born = hosts[host].clock.time(at: now)
-    let agent = Agent(node: node, after: hosts[host].lastBootID, incarnation: incarnation, born: born)
+    let agent = Agent(node: node, claimingAs: identity(of: node, on: host), incarnation: incarnation, born: born)
     hosts[host].lastBootID = node.bootID
     agent.owesPlan = true
     if judge.isExpected { agent.resetter = Resetter(of: agent, on: host, self) }
