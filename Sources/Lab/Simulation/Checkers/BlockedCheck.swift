@@ -17,7 +17,7 @@ final class BlockedCheck {
     disturbedAt = world.now
   }
 
-  func promoted(_ host: Int, _ group: Int, _ world: World) {
+  func promoted(_ host: Int, _ group: Int, because reason: Reason, _ world: World) {
     defer { disturbedAt = world.now }
     let plan: Plan = world.plan
     guard plan.pingsVIP, !plan.isRouted, plan.hasGate, !plan.hasQuorum(group), plan.strangers.isEmpty,
@@ -31,6 +31,8 @@ final class BlockedCheck {
           && world.network.weatherOfPings(on: world.pingRoute(from: other, to: host, address)) == Weather()
       }
       guard isSeen else { continue }
+      // A handover by another master of a split brain adds no master.
+      if case .handedOverBy(let giver, _, _) = reason, giver != Plan.names[other] { continue }
       let names: (taker: String, master: String) = (Plan.names[host], Plan.names[other])
       world.violate("Blocked", "\(names.taker) takes \(Plan.groupName(group)) though \(names.master) answers its pings")
     }

@@ -24,7 +24,7 @@ final class EventCheck {
       let index = world.plan.position(of: group)
     else { return }
     world.checks.answers.promoted(host, index, because: reason, world)
-    world.checks.blocked.promoted(host, index, world)
+    world.checks.blocked.promoted(host, index, because: reason, world)
     // A node with a backlog of input may act on stale state; only the gate is up to date.
     let state = world.hosts[host]
     let isPrompt =
