@@ -110,6 +110,19 @@ struct AvailabilityReportTests {
     #expect(availabilityText(report, on: Canvas()).contains("1 hiccup ridden through"))
   }
 
+  @Test func `a quick return does not lend its cause to the outage before it`() throws {
+    var silence = outage("1", began: 300, lasted: 0.5, notedAgo: 299.4)
+    silence.fields.merge(["origin": "unknown", "cause": "alpha fell silent"]) { $1 }
+    let release = ["from": "master", "to": "backup", "origin": "environment", "reason": "handed over to alpha"]
+    let journal = [
+      beta[0], silence, outage("2", began: 299.41, lasted: 0.003, notedAgo: 299.4),
+      record("transition", ["from": "backup", "to": "master", "term": "2"], ago: .seconds(299.5)),
+      record("transition", release, ago: .seconds(299.41)),
+      record("master", ["node": "alpha", "term": "3"], ago: .seconds(299.407)),
+    ]
+    #expect(try report([journal]).outages.map(\.cause) == ["alpha fell silent", "probe app fails"])
+  }
+
   private func mark(ago: Int, for seconds: Int, group: String = "web") -> EventRecord {
     record("drill", ["phase": "running", "forSeconds": "\(seconds)"], ago: .seconds(ago), group: group)
   }

@@ -73,7 +73,8 @@ struct NotedOutages {
       let isLong = outage.until >= end || outage.length > Self.tolerance
       // A long inferred outage that begins after a recorded one has ended is a separate outage.
       let match: Int? = noted[first...].indices.prefix { noted[$0].from < outage.until + Self.tolerance }
-        .first { !isLong || outage.from < noted[$0].until }
+        .filter { !isLong || outage.from < noted[$0].until }
+        .min { Self.gap(noted[$0], outage) < Self.gap(noted[$1], outage) }
       guard let match else {
         others.append(outage)
         continue
@@ -86,6 +87,11 @@ struct NotedOutages {
       }
     }
     return Self.union(noted + others + unfinished.filter { $0.until >= end || isUnmeasured($0) })
+  }
+
+  /// The time between two outages; zero if they overlap.
+  private static func gap(_ one: Outage, _ other: Outage) -> Duration {
+    max(one.from - other.until, other.from - one.until, .zero)
   }
 
   /// Whether no measurement covers an outage that was cut off, for example by the death of its unhealthy master.
