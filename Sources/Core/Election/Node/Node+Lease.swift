@@ -67,21 +67,30 @@ extension Node {
 
   /// Releases the groups that depended on the lost lease, since the node may no longer serve their VIPs.
   mutating func leaseLost(_ loss: LeaseLoss, _ turn: inout Turn) {
-    guard lease.isRunning else { return }
+    guard lease.isRunning else {
+      // A backup hung within its last turn. An old master may have taken back a group whose release is still queued.
+      guard loss == .expired else { return }
+      if !health.isNoted { turn.outbox.journal(.late(turn.now - (health.lastTurn ?? turn.now))) }
+      return holdDownOnce(at: turn.now)
+    }
     // The votes arrived after the kernel had closed the gate, so only the groups that need a majority are released.
     if loss == .quorumExpired { return stepDownWithoutMajority(&turn) }
     turn.outbox.journal(.leaseLost(loss))
     switch loss {
     case .quorumExpired: break
     case .expired:
-      // `noticeLateness` may already have counted this stall, with or without a hold-down.
-      if !health.isNoted { holdDown(at: turn.now) }
-      if health.holdDownUntil == nil { beginHoldDown(at: turn.now) }
+      holdDownOnce(at: turn.now)
       if counters.contains(.needsLease) { health.leaseLosses.note(at: turn.now) }
       updateAll(&turn) { $0.stepDown(because: .leaseExpired, &$1) }
     case .refused(let cause):
       updateAll(&turn) { $0.leaseRefused(cause, &$1) }
     }
+  }
+
+  /// `noticeLateness` may already have counted this stall, with or without a hold-down.
+  private mutating func holdDownOnce(at now: Instant) {
+    if !health.isNoted { holdDown(at: now) }
+    if health.holdDownUntil == nil { beginHoldDown(at: now) }
   }
 
   // MARK: The guardian
@@ -92,10 +101,16 @@ extension Node {
   /// 1. Effects decided under a lease are void once it has expired, unless they announce that everything is released.
   /// 2. The guardian gets the death notices for the heartbeats that follow, together with the old lease.
   /// 3. The heartbeats are sent, and then the kernel's lease is renewed.
-  /// 4. The guardian learns of the new lease last.
+  /// 4. The guardian learns of the new lease last. If the old one is over by then, a backup too counts as late.
   mutating func seal(_ turn: inout Turn) {
     turn.outbox.effects.joinGateChanges()
+    var limit: [Effect] = []
+    // An end that had passed before this turn was handled by `noticeLateness`, unless the lease still runs.
+    if let ends = turn.former.ends, turn.now < ends || turn.former.isRunning && lease.isRunning {
+      limit = [.limit(until: ends)]
+    }
     if lease.ends != turn.former.ends, let ends = lease.ends {
+      if !lease.isRunning { turn.outbox.effects += limit }
       turn.outbox.effects.append(.beat(until: ends, isHolding: lease.isRunning))
     }
     if let first = turn.outbox.effects.firstIndex(where: \.isSending) {
@@ -103,7 +118,7 @@ extension Node {
       if !before.isEmpty, let ends = turn.former.ends ?? lease.ends {
         before.append(.beat(until: ends, isHolding: lease.isRunning))
       }
-      if turn.former.isRunning, lease.isRunning, let ends = turn.former.ends { before.append(.limit(until: ends)) }
+      if lease.isRunning { before += limit }
       turn.outbox.effects.insert(contentsOf: before, at: first)
     }
     if lease != turn.former {

@@ -12,7 +12,7 @@ package enum Effect: Hashable, Sendable {
   case send(Heartbeat, to: Int)
   /// Send a VRRP advertisement, which says that this host is the group's master or is resigning.
   case advertise(group: WireID, Advertisement)
-  /// The effects that follow were decided under a lease that ends at `until`. If they run later than that, the lease
+  /// The effects that follow were decided under a lease, or a beat, that ends at `until`. If they run later than that, the lease
   /// counts as lost, and nothing more is sent, renewed or opened.
   case limit(until: Instant)
   /// Allow VIPs to be added, refreshed and announced until the given time. Nil forbids all three.
