@@ -43,7 +43,6 @@ extension Node {
     let suspicions = sessions[index].closeCalls.count
     let isLeaving = heartbeat.flags.contains(.leaving)
     let isPrompt: Bool = isPrompt(heartbeat, from: index, at: turn.now)
-    var isReplaced: Bool = false
     switch sessions[index].receive(heartbeat, ownBootID: bootID, at: turn.now, isPrompt: isPrompt) {
     case .replayed:
       rejected.replayed += 1
@@ -61,7 +60,6 @@ extension Node {
       }
       return
     case .admitted(let hasRestarted):
-      isReplaced = hasRestarted
       if hasRestarted { noteRestart(of: sessions[index], &turn) }
       // Ignore the group records of a node that is shutting down.
       if !isLeaving { hear(heartbeat, from: index, &turn) }
@@ -83,7 +81,7 @@ extension Node {
       turn.outbox.journal(.nearMiss(node: name(of: sessions[index]), sessions[index].closeCalls.latest))
     }
     if isLeaving { sessions[index].left(at: turn.now) }
-    noteStatus(of: index, since: before, hasRestarted: isReplaced, &turn)
+    noteStatus(of: index, since: before, &turn)
   }
 
   private func name(of session: PeerSession) -> String { settingsIndex.members.names[session.node] }
@@ -145,11 +143,9 @@ extension Node {
   }
 
   /// Logs a change of a peer's status since `before`, and re-evaluates all groups. Does nothing without a change.
-  ///
-  /// - Parameter hasRestarted: A restart discards the peer's reports, so it counts even if its death went unnoticed.
-  mutating func noteStatus(of index: Int, since before: PeerStatus, hasRestarted: Bool = false, _ turn: inout Turn) {
+  mutating func noteStatus(of index: Int, since before: PeerStatus, _ turn: inout Turn) {
     let status = PeerStatus(sessions[index])
-    guard status != before || hasRestarted else { return }
+    guard status != before else { return }
     if status.isAlive { hasHeardPeer = true }
     let node = sessions[index].node
     if status.isAlive, !before.isAlive { turn.outbox.journal(.peerAlive(node: name(of: sessions[index]))) }

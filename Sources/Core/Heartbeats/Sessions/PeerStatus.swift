@@ -3,6 +3,8 @@
 import Base
 
 package struct PeerStatus: Hashable, Sendable {
+  /// The peer's incarnation. With it, a restart is a change of status even if the death went unnoticed.
+  private let bootID: UInt64?
   /// Whether the peer has been heard and has not been declared dead.
   package let isAlive: Bool
   /// Whether the peer is alive and hears this node.
@@ -42,6 +44,7 @@ package struct PeerStatus: Hashable, Sendable {
   }
 
   package init(_ session: PeerSession) {
+    bootID = session.bootID
     isAlive = session.isAlive
     isTwoWay = session.isTwoWay
     oneWaySince = session.isAlive ? session.report?.oneWaySince : nil
@@ -70,7 +73,7 @@ package struct PeerStatus: Hashable, Sendable {
     (isAlive, isTwoWay, oneWaySince, fingerprint, death) = (false, false, nil, nil, nil)
     (knowsDrains, knowsRideThrough, knowsSharedFailures) = (false, false, false)
     tellsSharedFailures = false
-    (silentSince, hadTraffic) = (nil, nil)
+    (bootID, silentSince, hadTraffic) = (nil, nil, nil)
   }
 
   /// The placeholder for this node, which has no session with itself.
