@@ -34,8 +34,8 @@ struct Recheck: Hashable, Codable, Sendable {
     let master: WireID
     let round: UInt32
     var results: FreshResults
-    /// The probes that were passing on this node when the master asked. With `peers: both`, one of them may fail
-    /// afterwards and still leave this node eligible.
+    /// The probes that were passing on this node when the master asked, or shortly before. With `peers: both`, one of
+    /// them may fail and still leave this node eligible, until the peers have found the same.
     let passed: Set<String>
     var isConfirmed = false
   }
@@ -167,12 +167,13 @@ struct Recheck: Hashable, Codable, Sendable {
     let passing: [GroupHealth.Probe] = health.probes(askedBy: master).filter { $0.state == .passing }
     if reply?.master != pass.context.ids[node] || reply?.round != asked {
       let results = FreshResults(of: passing, in: group, since: pass.now, &pass)
-      let passed: [String] = passing.filter { $0.judgement.state == .passing }.map(\.specification.name)
+      let passed: [String] = passing.filter { $0.hasPassedLately(at: pass.now) }.map(\.specification.name)
       reply = Reply(master: pass.context.ids[node], round: asked, results: results, passed: Set(passed))
     }
     let isFailing: Bool = passing.contains { probe in
       probe.judgement.isFalling
-        || probe.judgement.state == .failing && reply?.passed.contains(probe.specification.name) == true
+        || probe.judgement.state == .failing && !probe.judgement.isRising
+          && reply?.passed.contains(probe.specification.name) == true
     }
     let isConfirmed: Bool = reply?.results.isComplete == true && !isFailing
     if reply?.isConfirmed != isConfirmed { pass.tellPeers() }
@@ -212,6 +213,14 @@ extension GroupHealth {
       master.probeList != nil || !isExplained && probe.specification.peers == .either
         || index(of: probe.specification.name).map { verdicts[$0] != .passed } == true
     }
+  }
+}
+
+extension GroupHealth.Probe {
+  /// Whether this node's own verdict is passing, or has changed so recently that a peer's may be about to follow.
+  fileprivate func hasPassedLately(at now: Instant) -> Bool {
+    let since: Duration = .nanoseconds(now.nanoseconds) - DetectionBound(specification).hang * 2
+    return judgement.state == .passing || judgement.passedAt.map { $0 >= since } == true
   }
 }
 
