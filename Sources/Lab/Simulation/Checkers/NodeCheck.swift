@@ -5,10 +5,12 @@
 
 import Base
 import Election
+import Settings
 
 /// Watches each node after each input.
 final class NodeCheck {
   private var announcedAt: [[WireID: Int64]]
+  private var announcedTerms: [[WireID: UInt64]]
   /// The question before a promotion that each agent has asked last and that was not answered in its favour.
   private var openQuestions: [[WireID: UInt64]]
   /// The hooks that each agent has asked for, and has neither heard of nor dismissed.
@@ -21,6 +23,7 @@ final class NodeCheck {
 
   init(hosts: Int) {
     announcedAt = Array(repeating: [:], count: hosts)
+    announcedTerms = Array(repeating: [:], count: hosts)
     openQuestions = Array(repeating: [:], count: hosts)
     asked = Array(repeating: [:], count: hosts)
     longestRoundTrips = Array(repeating: .zero, count: hosts)
@@ -120,10 +123,21 @@ final class NodeCheck {
   func begins(_ group: Int, _ host: Int, _ world: World) {
     // A link that comes back or a group that is looked at from now on: that is no agent's doing.
     if world.checks.promises.isDisturbed(within: .nanoseconds(1), world) { return }
-    for (delay, span) in [(Duration.milliseconds(10), Duration.milliseconds(10)), (.seconds(6), .seconds(4))] {
+    let first: Duration = .milliseconds(10) + timeToAsk(group, host, world)
+    for (delay, span) in [(first, first), (.seconds(6), .seconds(4))] {
       let promise = Promise.announcement(host: host, group: group, since: world.now, within: span)
       world.schedule(.due(promise), in: delay)
     }
+  }
+
+  /// Without ride-through, a master that misses a peer asks for it before every announcement but its first.
+  private func timeToAsk(_ group: Int, _ host: Int, _ world: World) -> Duration {
+    let id = WireID(name: Plan.groupName(group))
+    guard let node = world.hosts[host].agent?.node, let index = node.index(of: id),
+      node.settings.groups[index].rideThrough == .zero, node.sessions.contains(where: { !$0.isAlive }),
+      let term = announcedTerms[host][id], term == world.hosts[host].terms[id]
+    else { return .zero }
+    return Timing.echo + longestRoundTrips[host] * 3
   }
 
   /// After a split brain the winner must announce the VIPs again, in a pending round or a new one. A winner that hardly
@@ -144,6 +158,7 @@ final class NodeCheck {
   /// A host has announced a group. The newest file may have its addresses in others.
   func announced(_ group: WireID, _ addresses: [VirtualAddress], _ host: Int, _ world: World) {
     announcedAt[host][Plan.id(of: group)] = world.now
+    announcedTerms[host][Plan.id(of: group)] = world.hosts[host].terms[group]
     for other in 0..<world.plan.groups where world.addresses(of: other).contains(where: addresses.contains) {
       announcedAt[host][WireID(name: Plan.groupName(other))] = world.now
     }

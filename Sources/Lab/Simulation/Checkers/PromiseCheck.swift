@@ -122,7 +122,7 @@ final class PromiseCheck {
         state.lastUnattended < since, state.stall.perMille == 0,
         let agent = state.agent, agent.isRunning, world.answering(group: group).contains(host),
         !agent.isReleasing(group),
-        span == .milliseconds(10) || isUndisturbed(since: since, world),
+        span < .milliseconds(250) || isUndisturbed(since: since, world),
         !world.checks.nodes.hasAnnounced(group, host, since: world.now - span.nanoseconds)
       else { return }
       world.violate("Announcements", "\(Plan.names[host]) answers for \(Plan.groupName(group)) and announces nothing")

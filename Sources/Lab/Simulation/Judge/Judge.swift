@@ -33,7 +33,7 @@ final class Judge {
   func beginHistory(_ world: World) -> History {
     if let history { return history }
     let new = History(world)
-    (history, hasPast) = (new, world.promotions > 2)
+    (history, hasPast) = (new, world.promotions > 2 || world.dampingTime > .zero)
     return new
   }
 

@@ -26,7 +26,7 @@ extension World {
   }
 
   /// The longest time by which repeated losses delay a failback.
-  private var dampingTime: Duration {
+  var dampingTime: Duration {
     hosts.flatMap { host in (host.agent?.node.groups ?? []).map { $0.dampingTime(at: host.clock.time(at: now)) } }.max()
       ?? .zero
   }
