@@ -55,6 +55,21 @@ extension KernelTests {
       }
     }
 
+    @Test func soIsOneThatAnotherProgramHadRemoved() throws {
+      let index = try #require(try table.links().first { $0.name == "d0" }).index
+      let addresses = (1...64).map {
+        VirtualAddress(address: IPAddress(v6: 0x2001_0db8 << 96 | $0), prefixLength: 128, interface: "d0")
+      }
+      for _ in 1...20 {
+        let route = try namespace.run { [table] in
+          #expect(table.add(addresses) == [])
+          return try Route.find(to: addresses[63].address, through: index)
+        }
+        try #require(route.isLocal)
+        try namespace.ip(["addr flush dev d0 to 2001:db8::/32"])
+      }
+    }
+
     @Test func aSecondAddIsASuccess() throws {
       #expect(table.add([v4, v6]) == [])
       let before = try table.addresses()

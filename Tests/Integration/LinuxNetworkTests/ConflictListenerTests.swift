@@ -40,6 +40,52 @@ extension KernelTests {
       #expect(known.map(\.description) == ["02:00:00:00:00:0d"])
     }
 
+    @Test(
+      "The answer goes to the asking host alone, unless that has no other link-local address",
+      arguments: [
+        ("fe80::1", "2001:db8::5", true), ("fe80::1", "fe80::5", true), ("fe80::5", "fe80::5", false),
+        ("2001:db8::1", "2001:db8::5", false),
+      ]
+    )
+    func theAnswerDrawsNoNeighbour(own: String, asked: String, isUnicast: Bool) throws {
+      let address = VirtualAddress(address: try #require(IPAddress(asked)), prefixLength: 64, interface: "h0")
+      try pair.host.ip(["link set h0 addrgenmode none", "addr flush dev h0", "addr add \(own)/64 dev h0 nodad"])
+      try pair.peer.ip(["addr add \(asked)/64 dev p0 nodad"])
+      let (box, announcer) = try pair.host.run { (try ListenerBox(), try Announcer()) }
+      try box.listener.listen(for: [address.address])
+      let capture = try Capture(in: pair.host, interface: "h0")
+      var heard: [ConflictListener.Binding] = []
+      for _ in 0..<100 where heard.isEmpty {
+        try pair.host.run {
+          var targets = AnnouncementTargets(announcer: announcer)
+          announcer.ask(about: [address], on: [], &targets)
+        }
+        heard = box.listener.wait(atMost: 200)
+      }
+      #expect(heard.first?.address == address.address)
+      let answer = try #require(try capture.announcements(1).first)
+      #expect((answer[0] & 1 == 0) == isUnicast)
+    }
+
+    @Test func noQuestionComesFromAVIP() throws {
+      let linkLocal = VirtualAddress(address: try #require(IPAddress("fe80::9")), prefixLength: 64, interface: "h0")
+      try pair.host.ip(["link set h0 addrgenmode none", "addr flush dev h0"])
+      try pair.peer.ip(["addr add 2001:db8::5/64 dev p0 nodad"])
+      let (box, announcer, table) = try pair.host.run { (try ListenerBox(), try Announcer(), try AddressTable()) }
+      try box.listener.listen(for: [v6.address])
+      try #require(try pair.host.run { table.add([linkLocal]) } == [])
+      var heard: [ConflictListener.Binding] = []
+      for _ in 0..<100 where heard.isEmpty {
+        try pair.host.run {
+          var targets = AnnouncementTargets(announcer: announcer, table: table)
+          announcer.ask(about: [v6], on: [], &targets)
+        }
+        heard = box.listener.wait(atMost: 200)
+      }
+      #expect(heard.first?.address == v6.address)
+      #expect(try !pair.peer.command("ip -6 neigh show").contains("fe80::9"))
+    }
+
     @Test func whatIsSaidToOtherHostsIsNotHeard() throws {
       let box = try pair.host.run { try ListenerBox() }
       try box.listener.listen(for: [v4.address])
@@ -65,7 +111,7 @@ extension KernelTests {
     }
 
     @Test func damagedMessagesSayNothing() {
-      let frame = AddressProbeFrame.frame(for: v4.address, at: .broadcast)
+      let frame = AddressProbeFrame.frame(for: v4.address, at: .broadcast, from: nil)
       for length in 0..<28 { #expect(ConflictListener.arpBinding(frame.dropFirst(14).prefix(length)) == nil) }
       let advertisement = [136, 0, 0, 0, 0, 0, 0, 0] + v6.address.bytes + [2, 1, 2, 0, 0, 0, 0, 1]
       for length in 0..<32 { #expect(ConflictListener.discoveryBinding(advertisement[..<length]) == nil) }

@@ -29,11 +29,15 @@ package final class AddressTable: Sendable {
   /// second, and are deprecated by default, so that the host's own connections do not leave from an address that may move
   /// away under them.
   ///
-  /// - Parameter lifetime: After how long the kernel removes them by itself, in whole seconds, rounded up, at least
-  ///   one; nil for never. Either replaces what was said before.
+  /// - Parameters:
+  ///   - lifetime: After how long the kernel removes them by itself, in whole seconds, rounded up, at least one; nil
+  ///     for never. Either replaces what was said before.
+  ///   - isRefresh: Whether only their lifetime is renewed, so that nobody waits for them to answer.
   /// - Returns: The addresses that failed, each with its cause; the others are there.
-  package func add(_ addresses: [VirtualAddress], lifetime: Duration? = nil) -> [AddressFailure] {
-    let outcomes = host.withLock { $0.add(addresses, lifetime: lifetime) }
+  package func add(_ addresses: [VirtualAddress], lifetime: Duration? = nil, isRefresh: Bool = false)
+    -> [AddressFailure]
+  {
+    let outcomes = host.withLock { $0.add(addresses, lifetime: lifetime, isRefresh: isRefresh) }
     return zip(addresses, outcomes).compactMap { address, cause in
       cause.map { AddressFailure(operation: .add, address: address, cause: $0) }
     }
@@ -126,6 +130,9 @@ package final class AddressTable: Sendable {
   package func placed(_ addresses: [VirtualAddress]) -> [VirtualAddress] {
     host.withLock { host in addresses.compactMap { host.place(of: $0) } }
   }
+
+  /// Whether this process has added the address, on any interface.
+  func holds(_ address: IPAddress) -> Bool { host.withLock { $0.holds(address) } }
 
   // MARK: Tables
 

@@ -38,7 +38,7 @@ struct HostAddresses: ~Copyable, Sendable {
     _ = try? places(of: [address]).index(of: address)
     routes.note(address, on: 0)
     _ = routes.forget(address, on: 0)
-    _ = add([], lifetime: nil)
+    _ = add([], lifetime: nil, isRefresh: false)
   }
 
   mutating func addresses() throws(Errno) -> [InstalledAddress] {
@@ -55,10 +55,12 @@ struct HostAddresses: ~Copyable, Sendable {
 
   mutating func links() throws(Errno) -> [Link] { try socket.dump(Int(RTM_GETLINK)) { Link($0) } }
 
+  func holds(_ address: IPAddress) -> Bool { held.keys.contains { $0.address == address } }
+
   // MARK: Adding
 
   /// Adds or updates addresses, and returns each one's error, or nil.
-  mutating func add(_ addresses: [VirtualAddress], lifetime: Duration?) -> [Errno?] {
+  mutating func add(_ addresses: [VirtualAddress], lifetime: Duration?, isRefresh: Bool) -> [Errno?] {
     let places = places(of: addresses)
     let held = held
     let coming = services.isIdle ? [] : Set(addresses.filter { held[$0] == nil })
@@ -73,16 +75,20 @@ struct HostAddresses: ~Copyable, Sendable {
       return try AddressRequest(entry).add(lifetime: lifetime, isKnown: isKnown, options: options[address.identity])
     }
     takeOver(addresses, places, lifetime, &outcomes)
-    var newestIPv6: (address: IPAddress, index: Int32)?
+    var lastIPv6: (new: (IPAddress, Int32)?, known: (IPAddress, Int32)?)
     for (address, outcome) in zip(addresses, outcomes) {
       guard let index = try? places.index(of: address) else { continue }
       guard outcome == nil else {
         if held[address] != index { prefixes.forget(address.address, on: index) }
         continue
       }
-      guard self.held.updateValue(index, forKey: address) != index else { continue }
+      guard self.held.updateValue(index, forKey: address) != index else {
+        // Another program may have removed it.
+        if address.address.family == .v6, !isRefresh { lastIPv6.known = (address.address, index) }
+        continue
+      }
       routes.note(address, on: detours[address] ?? index)
-      if address.address.family == .v6 { newestIPv6 = (address.address, index) }
+      if address.address.family == .v6 { lastIPv6.new = (address.address, index) }
     }
     if !coming.isEmpty { settleServices() }
     if prefixes.isUnsettled { settlePrefixes() }
@@ -90,11 +96,13 @@ struct HostAddresses: ~Copyable, Sendable {
     routes.lifetime = lifetime
     if routes.isUnsettled { settleRoutes() } else { installRoutes() }
     if !routing.isIdle {
-      let isRefresh = addresses.allSatisfy { held[$0] != nil }
-      routing.install(with: addresses, isRefresh: isRefresh, over: &socket) { [held = self.held] in held[$0] != nil }
+      let areKnown: Bool = addresses.allSatisfy { held[$0] != nil }
+      routing.install(with: addresses, isRefresh: areKnown, over: &socket) { [held = self.held] in held[$0] != nil }
     }
     // The kernel's worker goes in order, so the last address stands for all.
-    if let newestIPv6 { Route.awaitLocal(newestIPv6.address, on: newestIPv6.index, over: &socket) }
+    for case let (address, index)? in [lastIPv6.new, lastIPv6.known] {
+      Route.awaitLocal(address, on: index, over: &socket)
+    }
     return outcomes
   }
 
@@ -284,7 +292,7 @@ struct HostAddresses: ~Copyable, Sendable {
     let moving = held.keys.filter { interfaces.isElsewhere($0, than: held[$0]) }
     guard !moving.isEmpty else { return [] }
     _ = remove(moving)
-    let outcomes = add(moving, lifetime: routes.lifetime)
+    let outcomes = add(moving, lifetime: routes.lifetime, isRefresh: false)
     removeIdleInterfaces()
     return zip(moving, outcomes).filter { $0.1 == nil }.map(\.0)
   }

@@ -76,7 +76,7 @@ package final class Announcer: Sendable {
   package func ask(about addresses: [VirtualAddress], on chosen: [String], _ targets: inout AnnouncementTargets) {
     for address in addresses {
       for target in (try? targets.all(for: address, on: chosen).places) ?? [] {
-        try? send(AddressProbeFrame.frame(for: address.address, at: target.hardwareAddress), to: target)
+        try? send(targets.question(about: address.address, on: target), to: target)
       }
     }
   }
@@ -145,8 +145,27 @@ package struct AnnouncementTargets {
   private let announcer: Announcer
   private var known: [String: Result<Target?, Errno>] = [:]
   private var others: [InterfaceAddress]?
+  private let table: AddressTable?
+  /// The link-local address that each interface asks from, by its index.
+  private var sources: [Int32: IPAddress?] = [:]
 
-  package init(announcer: Announcer) { self.announcer = announcer }
+  /// - Parameter table: The VIPs of this host, from which no question is sent.
+  package init(announcer: Announcer, table: AddressTable? = nil) { (self.announcer, self.table) = (announcer, table) }
+
+  /// The frame that asks who has an address. A host that has it would not send its answer to that very address.
+  fileprivate mutating func question(about address: IPAddress, on target: Target) -> [UInt8] {
+    let source: IPAddress? = address.family == .v6 ? source(on: target.index) : nil
+    return AddressProbeFrame.frame(for: address, at: target.hardwareAddress, from: source == address ? nil : source)
+  }
+
+  private mutating func source(on index: Int32) -> IPAddress? {
+    if let known = sources[index] { return known }
+    let allNodes = IPAddress(v6: 0xff02 << 112 | 1)
+    let chosen: IPAddress? = (try? Route.find(to: allNodes, through: index))?.source
+    let own: IPAddress? = chosen.flatMap { $0.isLinkLocal && table?.holds($0) != true ? $0 : nil }
+    sources[index] = .some(own)
+    return own
+  }
 
   /// Where an address is announced, and which of the chosen places cannot be used.
   fileprivate mutating func all(for address: VirtualAddress, on chosen: [String]) throws(Errno) -> (

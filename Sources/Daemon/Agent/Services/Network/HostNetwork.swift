@@ -107,7 +107,7 @@ final class HostNetwork {
 
   /// Renews the kernel's valid lifetime of these VIPs.
   func refresh(_ addresses: [VirtualAddress], for driver: NodeDriver) {
-    kernel.change(addresses, present: true, for: driver.addressLifetime.valid) { [journal] failure in
+    kernel.change(addresses, present: true, isRefresh: true, for: driver.addressLifetime.valid) { [journal] failure in
       if let failure { journal.warn(failure) }
     }
   }

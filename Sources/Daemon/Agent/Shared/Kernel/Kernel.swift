@@ -72,10 +72,13 @@ final class Kernel: Sendable {
   private struct Change: Sendable {
     let addresses: [VirtualAddress]
     let isToBePresent: Bool
+    let isRefresh: Bool
     let lifetime: Duration
     let completion: @Sendable (String?) -> Void
 
-    func isLike(_ other: Change) -> Bool { (isToBePresent, lifetime) == (other.isToBePresent, other.lifetime) }
+    func isLike(_ other: Change) -> Bool {
+      (isToBePresent, isRefresh, lifetime) == (other.isToBePresent, other.isRefresh, other.lifetime)
+    }
   }
 
   private struct Announcement: Sendable {
@@ -105,10 +108,21 @@ final class Kernel: Sendable {
   func change(
     _ addresses: [VirtualAddress],
     present: Bool,
+    isRefresh: Bool = false,
     for lifetime: Duration,
     completion: @escaping @Sendable (String?) -> Void
   ) {
-    submit(.change(Change(addresses: addresses, isToBePresent: present, lifetime: lifetime, completion: completion)))
+    submit(
+      .change(
+        Change(
+          addresses: addresses,
+          isToBePresent: present,
+          isRefresh: isRefresh,
+          lifetime: lifetime,
+          completion: completion
+        )
+      )
+    )
   }
 
   /// Sets the addresses kept only for a drain. The completion gets any failure, on the kernel thread.
@@ -146,7 +160,7 @@ final class Kernel: Sendable {
     perform { [announcer] in announcer.announce(own: addresses, on: interface) }
   }
 
-  /// Queries the link for addresses that this host lacks. This needs no lease, since it updates no neighbour cache.
+  /// Queries the link for addresses that this host lacks. This needs no lease, since it draws no traffic here.
   func ask(about addresses: [VirtualAddress], on interfaces: [String]) {
     submit(.question(addresses, interfaces: interfaces))
   }
@@ -161,7 +175,7 @@ final class Kernel: Sendable {
   private func work() {
     var changes: [Change] = []
     var count = 0
-    var targets = AnnouncementTargets(announcer: announcer)
+    var targets = AnnouncementTargets(announcer: announcer, table: table)
     for job in jobs.takeAll() {
       if case .change(let next) = job, changes.last?.isLike(next) ?? true, count < Self.addressesAtOnce {
         changes.append(next)
@@ -169,13 +183,13 @@ final class Kernel: Sendable {
         continue
       }
       // Address changes may create interfaces, so the cached announcement targets are discarded.
-      if !changes.isEmpty { targets = AnnouncementTargets(announcer: announcer) }
+      if !changes.isEmpty { targets = AnnouncementTargets(announcer: announcer, table: table) }
       carryOut(changes)
       (changes, count) = ([], 0)
       switch job {
       case .work(let work):
         work()
-        targets = AnnouncementTargets(announcer: announcer)
+        targets = AnnouncementTargets(announcer: announcer, table: table)
       case .change(let change): (changes, count) = ([change], change.addresses.count)
       case .announcement(let announcement): carryOut(announcement, &targets)
       case .question(let addresses, let interfaces): announcer.ask(about: addresses, on: interfaces, &targets)
@@ -190,7 +204,7 @@ final class Kernel: Sendable {
   private func carryOut(_ changes: [Change]) {
     guard let first = changes.first else { return }
     let addresses = changes.count == 1 ? first.addresses : changes.flatMap(\.addresses)
-    guard let failures = first.isToBePresent ? add(addresses, for: first.lifetime) : table.remove(addresses) else {
+    guard let failures = first.isToBePresent ? add(addresses, like: first) : table.remove(addresses) else {
       for change in changes { change.completion("the lease expired before the addresses were added") }
       return
     }
@@ -205,9 +219,9 @@ final class Kernel: Sendable {
   }
 
   /// Adds addresses and returns the failures. Returns nil, leaving none added, if the lease has expired.
-  private func add(_ addresses: [VirtualAddress], for lifetime: Duration) -> [AddressFailure]? {
+  private func add(_ addresses: [VirtualAddress], like change: Change) -> [AddressFailure]? {
     guard isTimely else { return nil }
-    let failures = table.add(addresses, lifetime: lifetime)
+    let failures = table.add(addresses, lifetime: change.lifetime, isRefresh: change.isRefresh)
     guard isTimely else {
       // Another node may hold the VIPs by now.
       _ = table.remove(addresses)
