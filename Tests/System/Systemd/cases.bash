@@ -136,19 +136,23 @@ YAML
 # It removes every address that is not in its own files, Baton's too. The one that the host was given by hand has to go first: without
 # the broadcast address that networkd would set, networkd 252 tries to add it for ever.
 survives_networkd() {
-  local file=/etc/systemd/network/10-eth0.network
+  local file=/etc/systemd/network/10-eth0.network repairs
   printf '%s\n' "[Match]" Name=eth0 "[Network]" Address=192.0.2.11/24 >"$LAB/alpha/root$file"
   lab_on alpha ip address flush dev eth0
   lab_on alpha systemctl start systemd-networkd
   within 10 is_master alpha
+  within 10 has_address_back 0
+  repairs=$(count_repairs)
   lab_on alpha networkctl reconfigure eth0
-  within 5 puts_address_back
+  within 5 has_address_back "$repairs"
   is_master alpha
-  [[ $(lab_on alpha ip -4 address show eth0) == *192.0.2.10/32* ]]
   lab_on alpha systemctl stop systemd-networkd.socket systemd-networkd
   lab_on alpha rm "$file"
 }
-puts_address_back() { lab_on alpha sh -c "journalctl --unit batond --since -10s | grep 'another program removed 192.0.2.10'"; }
+count_repairs() { lab_on alpha journalctl --unit batond | grep -c 'another program removed 192.0.2.10'; }
+
+# usage: has_address_back EARLIER_REPAIRS
+has_address_back() { [ "$(count_repairs)" -gt "$1" ] && [[ $(lab_on alpha ip -4 address show eth0) == *192.0.2.10/32* ]]; }
 
 # Only root may read the key with which the service asks etcd. What it was last told counts for two seconds.
 asks_etcd() {
