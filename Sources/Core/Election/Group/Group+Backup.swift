@@ -192,7 +192,7 @@ extension Group {
     }
     for peer in unheard {
       for start in [addresses.availability.linkReturnedAt, peers[peer].joinedAt] {
-        if let start { end = max(end, start + context.listeningTime) }
+        if let start { end = max(end, context.silenceCounts(from: start)) }
       }
     }
     return end

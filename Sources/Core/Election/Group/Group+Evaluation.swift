@@ -141,7 +141,7 @@ extension Group {
   /// The end of the further wait for a peer that is being admitted, or has not reported on the group yet. The wait is
   /// limited, since the peer may be a replay, or may not have the group.
   private func contactEnds(after listening: Instant, _ context: Context) -> Instant? {
-    let latest: Instant = listening + context.listeningTime * 2
+    let latest: Instant = listening + context.timing.detectionTime() * 2
     let isReportDue: Bool = peers.liveMembers(of: settings, context).contains { peers[$0].record == nil }
     return isReportDue ? latest : context.contactUntil.map { min($0, latest) }
   }

@@ -90,15 +90,15 @@ package struct Context: Sendable {
   func isOutdated(beside node: Int) -> Bool { outdatedNodes.contains(here) && peers[node].fingerprint != fingerprint }
 
   package var isHeldDown: Bool { holdDownUntil.map { now < $0 } ?? false }
-  /// How long a starting node listens before it takes part.
-  package var listeningTime: Duration {
-    max(timing.detectionTime(), formerLeaseEnds.map { $0 - now } ?? .zero)
-  }
+  /// How long a node that starts now listens before it takes part.
+  package var listeningTime: Duration { silenceCounts(from: now) - now }
+  /// Returns when a node that has been able to hear since `start` may take a peer's silence as evidence.
+  func silenceCounts(from start: Instant) -> Instant { max(start + timing.detectionTime(), formerLeaseEnds ?? start) }
   /// Returns when the `init` state ends if a peer stays unheard. Silence is no evidence while this node is unreachable,
   /// so the time counts from when its own addresses became usable, or from the timeout for that if they never do.
   func listeningEnds(since start: Instant, addressTimeout: Duration? = nil) -> Instant {
     let latest: Instant = start + (addressTimeout ?? Self.ownAddressTimeout)
-    return max(start + startupDelay, min(reachSince ?? latest, latest) + listeningTime)
+    return max(start + startupDelay, silenceCounts(from: min(reachSince ?? latest, latest)))
   }
   /// How long a starting node waits for its own addresses to become usable.
   package static let ownAddressTimeout: Duration = .seconds(60)
