@@ -49,6 +49,10 @@ package struct Timing: Hashable, Codable, Sendable {
     return tick * Int(ticks - 1) - (pace ?? interval)
   }
 
+  /// The longest time between two heartbeats of a master. A change of the gate sets the rest of the lease anew, and the
+  /// kernel may then end it a tick early. This is less than the interval only below 7 ms.
+  package var renewalDue: Duration { heldLease - Self.kernelTick - Self.gateDelay }
+
   /// The earliest moment, counted from the last heartbeat, at which a backup takes over: the old master's kernel must
   /// have closed the gate by then.
   package var leaseRunsOut: Duration { lease + Self.takeoverMargin }

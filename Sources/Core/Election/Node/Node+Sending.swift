@@ -37,6 +37,7 @@ extension Node {
       interval = min(interval, max(interval / 16, .milliseconds(5)))
     }
     interval = min(pace, max(interval, speakingTime))
+    if lease.isRunning { interval = min(interval, Timing(interval: rhythm).renewalDue) }
     schedule.repeats = max(schedule.repeats - 1, 0)
     schedule.next = turn.now + interval.scaled(by: generator.number(in: Timing.earliest...1))
     turn.changed.removeAll()
