@@ -134,7 +134,8 @@ struct PairTests {
       let guardian = try #require(pair.guardian)
       let agent = pair.agents[0].pid
       for pid in [guardian, agent] { kill(pid, SIGSTOP) }
-      for pid in [guardian, agent] { kill(pid, SIGKILL) }
+      // The parent dies last, since the kernel continues the stopped children of a dead parent.
+      for pid in [agent, guardian] { kill(pid, SIGKILL) }
       try pair.wait(for: "both to be gone") { pair.processes.isEmpty }
       #expect(pair.agents.count == 1 && pair.obituaries == [])
       // The other layers are there for this one.

@@ -78,7 +78,8 @@ struct RoutedHolderTests {
       if signal == SIGTERM {
         daemon.signal(signal)
       } else {
-        for step in [SIGSTOP, signal] { for process in victims { process.signal(step) } }
+        victims.freeze()
+        if signal == SIGKILL { victims.kill() }
       }
       try cluster.awaitRoutes(to: [], within: .seconds(5))
       try cluster.wait(for: "the session to end") { !cluster.isConnected(cluster.alpha) }
