@@ -14,6 +14,13 @@ import Testing
 
 @testable import Probes
 
+/// Signals a child. A killed one closes its sockets only after it has freed its memory, and that time is not the probe's.
+private func send(_ signal: CInt, to child: pid_t) {
+  kill(child, signal)
+  var info = siginfo_t()
+  if signal == SIGKILL { waitid(P_PID, id_t(child), &info, WEXITED | WNOWAIT) }
+}
+
 extension ProbeTests {
   @Suite struct BoundTests {
     static let paces: [Duration?] = [nil, .milliseconds(60)]
@@ -52,7 +59,7 @@ extension ProbeTests {
       let server = try await GRPCServer.start()
       defer { server.stop() }
       let probe = paced(grpcProbe(server.endpoint).kind, fast: fast)
-      let course = try await course(probe) { kill(server.pid, signal) }
+      let course = try await course(probe) { send(signal, to: server.pid) }
       #expect(probe.kind.noticesEnd)
       course.isWithin(signal == SIGKILL ? atOnce : DetectionBound(probe).hang, of: probe)
       #expect(course.verdict.isDecisive == (signal == SIGKILL))
@@ -170,7 +177,7 @@ extension ProbeTests {
       let server = try await RealServer.redis()
       let target = strike.isLocal ? Target.socket(path: server.directory["redis"]) : .endpoint(server.endpoint)
       let probe = paced(.redis(RedisProbe(target: target)), fast: fast)
-      let course = try await course(probe) { kill(server.pid, strike.signal) }
+      let course = try await course(probe) { send(strike.signal, to: server.pid) }
       #expect(probe.kind.noticesEnd)
       course.isWithin(strike.signal == SIGKILL ? atOnce : DetectionBound(probe).hang, of: probe)
       #expect(course.verdict.isDecisive == (strike.signal == SIGKILL))
@@ -182,7 +189,7 @@ extension ProbeTests {
       defer { server.end(by: SIGQUIT) }
       let probe = paced(.postgres(PostgresProbe(target: .endpoint(server.endpoint))), fast: .milliseconds(60))
       try await server.isReady(for: probe)
-      let course = try await course(probe) { kill(server.pid, signal) }
+      let course = try await course(probe) { send(signal, to: server.pid) }
       #expect(!probe.kind.noticesEnd)
       let bound = DetectionBound(probe)
       course.isWithin(signal == SIGKILL ? bound.error : bound.hang, of: probe)
@@ -211,7 +218,7 @@ extension ProbeTests {
         let probe = paced(kind, fast: fast)
         if server.pid == 0 { try server.launch() }
         try await server.isReady(for: probe)
-        let course = try await course(probe) { kill(server.pid, signal) }
+        let course = try await course(probe) { send(signal, to: server.pid) }
         #expect(!probe.kind.noticesEnd)
         let bound = DetectionBound(probe)
         course.isWithin(signal == SIGKILL ? bound.error : bound.hang, of: probe)
