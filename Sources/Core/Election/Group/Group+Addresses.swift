@@ -292,6 +292,13 @@ extension Group {
 
   /// Whether another host may take over if this one lets go. VRRP's backups are silent, so there may always be one.
   private func mayHaveSuccessor(_ context: Context) -> Bool {
-    if case .vrrp = election { true } else { isServedElsewhere || peers.bestSuccessor(context) != nil }
+    if case .vrrp = election { return true }
+    return isServedElsewhere || isReplaced(context) || peers.bestSuccessor(context) != nil
+  }
+
+  /// Whether a majority has given the group to another node for good. While this one still reports being master, it
+  /// gets no votes for any group, so its claim to another would block that one.
+  private func isReplaced(_ context: Context) -> Bool {
+    needsMajority && peers.servingMasters(context).contains { !peers.standsInForThisNode($0, context) }
   }
 }

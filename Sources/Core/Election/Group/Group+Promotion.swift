@@ -81,8 +81,16 @@ extension Group {
     let isOpen: Bool = peers.lacksReport(pass.context) { node, peer, status in
       better.contains(node) && !peer.hasAnswered(claimOf: start, status) && awaits(peer, since: start, pass.context)
     }
-    if isOpen { peers.request.send(&pass) }
-    return isOpen ? .pending : .over
+    guard isOpen || better.contains(where: { mayBeUnreportedMaster($0, pass.context) }) else { return .over }
+    peers.request.send(&pass)
+    return .pending
+  }
+
+  /// Whether a live member has this node's file, and so the group, but has not reported on it. Its answers to liveness
+  /// checks may be all that gets through. With a quorum, the votes rule out a second master.
+  private func mayBeUnreportedMaster(_ node: Int, _ context: Context) -> Bool {
+    !needsMajority && settings.priorities[node] != nil && peers[node].record == nil && context.peers[node].isAlive
+      && context.peers[node].fingerprint == context.fingerprint
   }
 
   /// Whether a report that is due since `start` is still waited for. A peer that takes no part in the group cannot be

@@ -117,14 +117,14 @@ final class HandoverCheck {
     // Better hosts may be asked first, and their hooks may never answer.
     let hooks = world.plan.hasHooks ? Plan.hookTimeout * (world.hosts.count { !$0.hooks.isQuick } + 1) : .zero
     // Recovery takes longer if a host is late to report its failure, a better host is still in init, a stopped host is
-    // not yet declared dead, or a leaving host awaits its successor. After a stall a host seems to have a long round
-    // trip.
+    // not yet declared dead, a leaving host awaits its successor, or a host has yet to give up on its silent kernel.
+    // After a stall a host seems to have a long round trip.
     let isWhole =
       world.network.isFair
       && world.hosts.allSatisfy { host in
         guard let agent = host.agent, agent.isRunning, !agent.node.isLeaving, !host.isAsleep else { return false }
         return host.linksDown.isEmpty && host.isPrompt && host.kernel.gateDelay == .zero
-          && host.wokeAt + world.plan.interval.nanoseconds * 4 < world.now
+          && host.kernel.silentUntil <= world.now && host.wokeAt + world.plan.interval.nanoseconds * 4 < world.now
           && !agent.node.groups.contains { $0.publicState == .initial }
       }
     let arbiter = world.plan.arbiterLoss == nil ? .zero : Arbiter.usualDelay.upperBound * 4
