@@ -81,7 +81,9 @@ extension Group {
     let isOpen: Bool = peers.lacksReport(pass.context) { node, peer, status in
       better.contains(node) && !peer.hasAnswered(claimOf: start, status) && awaits(peer, since: start, pass.context)
     }
-    guard isOpen || better.contains(where: { mayBeUnreportedMaster($0, pass.context) }) else { return .over }
+    let awaitsFirstReport: Bool =
+      pass.now < start + Timing.firstReport && better.contains { mayBeUnreportedMaster($0, pass.context) }
+    guard isOpen || awaitsFirstReport else { return .over }
     peers.request.send(&pass)
     return .pending
   }

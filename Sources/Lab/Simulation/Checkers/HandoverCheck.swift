@@ -117,20 +117,33 @@ final class HandoverCheck {
     // Better hosts may be asked first, and their hooks may never answer.
     let hooks = world.plan.hasHooks ? Plan.hookTimeout * (world.hosts.count { !$0.hooks.isQuick } + 1) : .zero
     // Recovery takes longer if a host is late to report its failure, a better host is still in init, a stopped host is
-    // not yet declared dead, a leaving host awaits its successor, or a host has yet to give up on its silent kernel.
-    // After a stall a host seems to have a long round trip.
+    // not yet declared dead, or a leaving host awaits its successor. After a stall a host seems to have a long round
+    // trip.
     let isWhole =
       world.network.isFair
       && world.hosts.allSatisfy { host in
         guard let agent = host.agent, agent.isRunning, !agent.node.isLeaving, !host.isAsleep else { return false }
         return host.linksDown.isEmpty && host.isPrompt && host.kernel.gateDelay == .zero
-          && host.kernel.silentUntil <= world.now && host.wokeAt + world.plan.interval.nanoseconds * 4 < world.now
+          && host.wokeAt + world.plan.interval.nanoseconds * 4 < world.now
           && !agent.node.groups.contains { $0.publicState == .initial }
       }
     let arbiter = world.plan.arbiterLoss == nil ? .zero : Arbiter.usualDelay.upperBound * 4
     let promise = Promise.service(group: group, by: host, began: attempt.since, since: since, handover: handover)
     let span = (isWhole ? .milliseconds(10) : asking(world)) + kernel * 4 + hooks + arbiter + patience
-    world.schedule(.due(promise), in: span)
+    world.schedule(.due(promise), in: span + claimWithoutVotes(besides: host, world))
+  }
+
+  /// How long a replaced master with a silent kernel can block a group by its claim. Docs/Design/Election.md#takeover
+  private func claimWithoutVotes(besides host: Int, _ world: World) -> Duration {
+    var longest: Duration = .zero
+    for other in world.hosts.indices where other != host && world.hosts[other].kernel.silentUntil > world.now {
+      guard let node = world.hosts[other].agent?.node else { continue }
+      let kernel: Duration = node.context(at: world.hosts[other].clock.time(at: world.now)).kernelTimeout
+      for group in node.groups where group.needsMajority && group.publicState == .master && !group.needsLease {
+        longest = max(longest, kernel + group.settings.rideThrough)
+      }
+    }
+    return longest
   }
 
   /// How long possible successors are challenged on a lossy network, until they answer or are declared dead.
