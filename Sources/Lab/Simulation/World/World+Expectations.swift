@@ -106,6 +106,10 @@ extension World {
     if let host = hosts.indices.first(where: { hosts[$0].agent?.node.isLeaving == true }) {
       return "\(names([host])) is leaving"
     }
+    // The master may be using up a lease that restarted voters will not renew.
+    if plan.hasQuorum, let host = hosts.indices.first(where: { abstains(hosts[$0]) }) {
+      return "\(names([host])) still abstains after its start"
+    }
     guard self.group(group, on: hosts[master])?.isHolding == true else {
       return "\(names([master])) is letting go of \(Plan.groupName(group))"
     }
@@ -141,6 +145,11 @@ extension World {
       return "\(names([host])) still has \(left.address), which is of no group any more"
     }
     return nil
+  }
+
+  private func abstains(_ host: SimulatedHost) -> Bool {
+    let time: Instant = host.clock.time(at: now)
+    return host.agent?.node.context(at: time).quorum.map { time < $0.muteUntil } ?? false
   }
 
   /// Whether a handover is under way, which may wait for hooks while another host answers, or this one.
