@@ -56,7 +56,6 @@ extension Group {
       addresses.pause.refuse(because: failure, until: context.now + Timing.removalRetry)
     } else {
       // The node may have been unable to send heartbeats until now, so the listening time starts over.
-      addresses.pause.succeed()
       state = .initial(until: context.now + context.listeningTime, cleaning: nil)
     }
   }
@@ -293,7 +292,17 @@ extension Group {
   /// Whether another host may take over if this one lets go. VRRP's backups are silent, so there may always be one.
   private func mayHaveSuccessor(_ context: Context) -> Bool {
     if case .vrrp = election { return true }
-    return isServedElsewhere || isReplaced(context) || peers.bestSuccessor(context) != nil
+    return isServedElsewhere || isReplaced(context) || peers.bestSuccessor(context) != nil || mayBeTakenBack(context)
+  }
+
+  /// Whether this node has yet to complete a handover from a node that is in maintenance or `handover-only`, and that
+  /// takes the group back if it fails.
+  private func mayBeTakenBack(_ context: Context) -> Bool {
+    guard case .acquiring? = state.mastership?.phase, case .handedOverBy(let name, _, _) = reason,
+      let giver = context.names.firstIndex(of: name), context.peers[giver].isTwoWay,
+      let record = peers.report(of: giver, context), record.state == .backup
+    else { return false }
+    return record.awaitsOperator || record.reason == Reason.ineligible(.maintenance).code
   }
 
   /// Whether a majority has given the group to another node for good. While this one still reports being master, it

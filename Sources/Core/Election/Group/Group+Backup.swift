@@ -214,10 +214,12 @@ extension Group {
   /// `handover-only`. If the successor fails at once and no other node is eligible, that prevents an outage. The term
   /// rules out nodes that handed the group to the same successor earlier.
   private func mayTakeBack(_ ineligibility: Ineligibility?, _ context: Context) -> Bool {
+    // A successor whose kernel is silent fails only after the kernel timeout.
+    let window: Duration = max(.seconds(2), context.kernelTimeout + .seconds(1)) + settings.hookTimeout
     guard ineligibility?.allowsTakingBack == true, !context.isHeldDown, case .backup(let backup) = state,
       let successor = backup.successor, terms.current == terms.handedOver,
       handovers.lastMaster.map({ context.names[$0] == successor }) ?? true,
-      context.now - max(since, handovers.unaccepted?.at ?? since) < .seconds(2) + settings.hookTimeout
+      context.now - max(since, handovers.unaccepted?.at ?? since) < window
     else { return false }
     return peers.indices.allSatisfy { node in
       !context.peers[node].isAlive || peers[node].record?.isEligible == false

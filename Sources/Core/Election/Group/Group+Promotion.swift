@@ -81,8 +81,10 @@ extension Group {
     let isOpen: Bool = peers.lacksReport(pass.context) { node, peer, status in
       better.contains(node) && !peer.hasAnswered(claimOf: start, status) && awaits(peer, since: start, pass.context)
     }
+    // A backup has been asking for the missing reports during its rank delay already.
+    let firstAsked: Instant = state.backup?.contest.since ?? start
     let awaitsFirstReport: Bool =
-      pass.now < start + Timing.firstReport && better.contains { mayBeUnreportedMaster($0, pass.context) }
+      pass.now < firstAsked + Timing.firstReport && better.contains { mayBeUnreportedMaster($0, pass.context) }
     guard isOpen || awaitsFirstReport else { return .over }
     peers.request.send(&pass)
     return .pending

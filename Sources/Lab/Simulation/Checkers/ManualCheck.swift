@@ -28,9 +28,12 @@ final class ManualCheck {
     guard isListed, lastMasters[group] != host else { return }
     if case .handedOverBy(_, .hiccup, _) = reason, formerMasters[group] == host { return }
     let patience: Duration = .seconds(3) + Plan.hookTimeout * 2 + (world.plan.drain ?? .zero)
-    if [askedAt[group], handedOverAt[place]].contains(where: { $0 ?? .min > world.now - patience.nanoseconds }) {
-      return
-    }
+    if let asked = askedAt[group], world.now - asked < patience.nanoseconds { return }
+    // A successor whose kernel is silent fails only after the kernel timeout, which grows with the detection time.
+    let kernel: Duration? = world.hosts[host].agent?.node.context(at: world.hosts[host].clock.time(at: world.now))
+      .kernelTimeout
+    let window: Duration = patience + max((kernel ?? .zero) - .seconds(1), .zero)
+    if let handedOver = handedOverAt[place], world.now - handedOver < window.nanoseconds { return }
     world.violate("Manual", "\(Plan.names[host]) takes \(name) (\(reason)), and nobody has asked for that")
   }
 }

@@ -119,7 +119,9 @@ extension World {
     case .refusesGate(let count): hosts[host].kernel.refusedGates = count
     case .losesAnswers(let count): hosts[host].kernel.lostAnswers = count
     case .losesGateAnswers(let count): hosts[host].kernel.lostGateAnswers = count
-    case .slow(let span): hosts[host].kernel.delay = .microseconds(100)...max(span, .microseconds(100))
+    case .slow(let span):
+      hosts[host].kernel.delay = .microseconds(100)...max(span, .microseconds(100))
+      if span > timing.kernelTimeout(forAddresses: 0) { checks.outages.refused(host, self) }
     case .slowGate(let span): hosts[host].kernel.gateDelay = span
     case .silent(let span):
       hosts[host].kernel.silentUntil = max(hosts[host].kernel.silentUntil, now + span.nanoseconds)

@@ -11,8 +11,8 @@ extension Timing {
 
   /// A group without a master is reported as vacant after this time, by which any takeover is over.
   static let vacancy: Duration = .seconds(1)
-  /// How long a pre-vote asks a live member for its first report. That outlasts heavy loss, and limits the outage if the
-  /// report never comes.
+  /// How long a live member is asked for its first report before a takeover. That outlasts heavy loss, and limits the
+  /// outage if the report never comes.
   static let firstReport: Duration = .seconds(1)
   /// The pause before the kernel is asked again to remove addresses.
   static let removalRetry: Duration = .seconds(1)
