@@ -260,12 +260,13 @@ extension Group {
     guard case .master(let mastership) = state else { return .settled }
     let start: Instant = mastership.waitsSince ?? pass.now
     state.updateMastership { $0.waitsSince = start }
-    let timeout: Duration = pass.context.kernelTimeout + grace
+    let returnsToGiver: Bool = mayBeTakenBack(pass.context) && !mayHaveSuccessor(pass.context)
+    let timeout: Duration = pass.context.kernelTimeout + (returnsToGiver ? Timing.takeBackGrace : grace)
     // A stall of this agent delays the kernel's replies too, so it restarts the wait, but only in the first seconds.
     let wakeUp: Instant = max(start, pass.context.catchUpUntil ?? start)
     let end: Instant = max(wakeUp, min(wakeUp, start + Timing.stallGrace) + timeout)
     guard pass.wait(for: .kernel, until: end) == .over,
-      !mayAnswerBehindTheKernel(pass.context), mayHaveSuccessor(pass.context)
+      !mayAnswerBehindTheKernel(pass.context), returnsToGiver || mayHaveSuccessor(pass.context)
     else { return .settled }
     abandonAddresses(because: "the kernel has not changed the addresses within \(timeout.readable)", &pass)
     return .changed
@@ -292,7 +293,7 @@ extension Group {
   /// Whether another host may take over if this one lets go. VRRP's backups are silent, so there may always be one.
   private func mayHaveSuccessor(_ context: Context) -> Bool {
     if case .vrrp = election { return true }
-    return isServedElsewhere || isReplaced(context) || peers.bestSuccessor(context) != nil || mayBeTakenBack(context)
+    return isServedElsewhere || isReplaced(context) || peers.bestSuccessor(context) != nil
   }
 
   /// Whether this node has yet to complete a handover from a node that is in maintenance or `handover-only`, and that

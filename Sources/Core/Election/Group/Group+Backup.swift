@@ -214,8 +214,8 @@ extension Group {
   /// `handover-only`. If the successor fails at once and no other node is eligible, that prevents an outage. The term
   /// rules out nodes that handed the group to the same successor earlier.
   private func mayTakeBack(_ ineligibility: Ineligibility?, _ context: Context) -> Bool {
-    // A successor whose kernel is silent fails only after the kernel timeout.
-    let window: Duration = max(.seconds(2), context.kernelTimeout + .seconds(1)) + settings.hookTimeout
+    // A successor whose kernel is silent is the last to fail.
+    let window: Duration = context.kernelTimeout + Timing.takeBackGrace + Timing.phaseDeadline + settings.hookTimeout
     guard ineligibility?.allowsTakingBack == true, !context.isHeldDown, case .backup(let backup) = state,
       let successor = backup.successor, terms.current == terms.handedOver,
       handovers.lastMaster.map({ context.names[$0] == successor }) ?? true,

@@ -82,7 +82,9 @@ extension Group {
       better.contains(node) && !peer.hasAnswered(claimOf: start, status) && awaits(peer, since: start, pass.context)
     }
     // A backup has been asking for the missing reports during its rank delay already.
-    let firstAsked: Instant = state.backup?.contest.since ?? start
+    let firstAsked: Instant =
+      state.backup.map { max($0.contest.since, $0.masterlessSince ?? start, promotion.candidacy?.since ?? start) }
+      ?? start
     let awaitsFirstReport: Bool =
       pass.now < firstAsked + Timing.firstReport && better.contains { mayBeUnreportedMaster($0, pass.context) }
     guard isOpen || awaitsFirstReport else { return .over }

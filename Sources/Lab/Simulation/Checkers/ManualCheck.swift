@@ -32,7 +32,7 @@ final class ManualCheck {
     // A successor whose kernel is silent fails only after the kernel timeout, which grows with the detection time.
     let kernel: Duration? = world.hosts[host].agent?.node.context(at: world.hosts[host].clock.time(at: world.now))
       .kernelTimeout
-    let window: Duration = patience + max((kernel ?? .zero) - .seconds(1), .zero)
+    let window: Duration = patience + max((kernel ?? .zero) - .milliseconds(500), .zero)
     if let handedOver = handedOverAt[place], world.now - handedOver < window.nanoseconds { return }
     world.violate("Manual", "\(Plan.names[host]) takes \(name) (\(reason)), and nobody has asked for that")
   }

@@ -14,6 +14,9 @@ extension Timing {
   /// How long a live member is asked for its first report before a takeover. That outlasts heavy loss, and limits the
   /// outage if the report never comes.
   static let firstReport: Duration = .seconds(1)
+  /// The extra time for a successor's kernel if only the ineligible node that handed over could serve instead. Giving way
+  /// to that node just postpones the move, so a kernel that is merely slow should finish.
+  static let takeBackGrace: Duration = .seconds(1)
   /// The pause before the kernel is asked again to remove addresses.
   static let removalRetry: Duration = .seconds(1)
 }
