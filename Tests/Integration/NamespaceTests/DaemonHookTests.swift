@@ -28,6 +28,8 @@ extension BatonTests {
         for host in pair.hosts {
           try pair.write(plan(hooks: try hooks(host)), on: host)
           try pair.start(on: host)
+          // Beta must not overtake alpha, or it would be master first and run more hooks.
+          try pair.wait(for: "the agent's status") { pair.group(on: host) != nil }
         }
         try pair.waitUntilSettled(master: pair.alpha)
         try body(pair)

@@ -73,6 +73,7 @@ extension World {
       .bgp: plan.isRouted,
       .timeout: plan.hasTimeout && plan.beats > 1,
       .keepWhenFull: plan.keepsWhenFull,
+      .quickRemoteProbes: plan.peers == .either && plan.probeInterval <= plan.interval,
       .noPreempt: !plan.preempt,
       .preemptDelay: plan.preemptDelay > .zero,
       .noRideThrough: group.printed.settings.rideThrough == .zero,

@@ -110,6 +110,8 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case secondPath = "second-path"
     case quorum, etcd, debounce, drain, weight, drop, role, bgp, timeout
     case keepWhenFull = "keep-when-full"
+    /// With `peers: either`, probes are at least as frequent as heartbeats.
+    case quickRemoteProbes = "quick-remote-probes"
     case noPreempt = "no-preempt"
     case preemptDelay = "preempt-delay"
     case noRideThrough = "no-ride-through"
