@@ -77,14 +77,16 @@ extension ProbeTests {
 
     @Test func eachRunThatHangsIsOneFailureWithinItsTime() async throws {
       let clock = ContinuousClock()
+      let start = clock.now
       try await withProbes([probe("trap '' TERM; while :; do sleep 0.01; done", timeout: .milliseconds(300))]) {
         _,
         results in
-        _ = try await results.next()
-        let start = clock.now
-        for _ in 0..<4 { #expect(try await results.next().outcome == .timeout(.command)) }
+        for _ in 0..<5 {
+          let result = try await results.next()
+          #expect(result.outcome == .timeout(.command))
+        }
         // None was told without its time having passed.
-        #expect(clock.now - start >= .milliseconds(1190))
+        #expect(clock.now - start >= .milliseconds(1500))
       }
     }
   }
