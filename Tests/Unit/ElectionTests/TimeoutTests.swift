@@ -83,6 +83,15 @@ extension SmallCluster {
     #expect(cluster.masters == [1])
   }
 
+  @Test func `a standby that its guardian found hung tells the master of its hold-down`() throws {
+    var cluster = try SmallCluster()
+    cluster.tell(1, .leaseLost(.expired))
+    cluster.run(for: .milliseconds(10))
+    #expect(cluster[0].group.peers[1].record?.isEligible == false)
+    cluster.run(for: .seconds(1))
+    #expect(cluster[0].group.peers[1].record?.isEligible == true && cluster.masters == [0])
+  }
+
   @Test func `the stall of a voter counts only if its vote was needed`() throws {
     var cluster = try SmallCluster(nodes: 3, hasWitness: true)
     cluster.stall(1, for: .milliseconds(500))

@@ -71,7 +71,10 @@ extension Node {
       // A backup hung within its last turn. An old master may have taken back a group whose release is still queued.
       guard loss == .expired else { return }
       if !health.isNoted { turn.outbox.journal(.late(turn.now - (health.lastTurn ?? turn.now))) }
-      return holdDownOnce(at: turn.now)
+      let wasHeldDown: Bool = context(at: turn.now).isHeldDown
+      holdDownOnce(at: turn.now)
+      if !wasHeldDown { updateAll(&turn) }
+      return
     }
     // The votes arrived after the kernel had closed the gate, so only the groups that need a majority are released.
     if loss == .quorumExpired { return stepDownWithoutMajority(&turn) }
