@@ -252,8 +252,9 @@ package enum Command: Hashable, Sendable {
     case kept(group: Int)
     /// One host answers for each group, and if `best`, the one that should.
     case settled(best: Bool)
-    /// Since the mark, nobody answered for a group for at most this long at a stretch.
-    case outage(group: Int, atMost: Duration)
+    /// Since the mark, nobody answered for a group for at most this long at a stretch. `plusGrowth` adds as much as stalls
+    /// had lengthened a timeout by then.
+    case outage(group: Int, atMost: Duration, plusGrowth: Bool = false)
     /// The last hook that could have moved something to its host, `master` or `before-promote`, ran on this one.
     case hooked(group: Int, Int)
     /// No group has changed hands since the mark.

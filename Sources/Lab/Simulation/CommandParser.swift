@@ -280,7 +280,7 @@ extension Command.Expectation {
     guard let group = words.group() else { return nil }
     if words.take("outage") {
       guard words.take("<="), let span = words.span() else { return nil }
-      self = .outage(group: group, atMost: span)
+      self = .outage(group: group, atMost: span, plusGrowth: words.take("plus-growth"))
       return
     }
     if words.take("unreachable") {

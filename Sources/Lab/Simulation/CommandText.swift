@@ -121,7 +121,8 @@ extension Command.Expectation: CustomStringConvertible {
     case .resets(let group, let count): "\(Plan.groupName(group)) resets \(count)"
     case .kept(let group): "\(Plan.groupName(group)) kept"
     case .settled(let best): best ? "settled best" : "settled"
-    case .outage(let group, let span): "\(Plan.groupName(group)) outage <= \(span.spelled)"
+    case .outage(let group, let span, let plusGrowth):
+      "\(Plan.groupName(group)) outage <= \(span.spelled)\(plusGrowth ? " plus-growth" : "")"
     case .hooked(let group, let host): "\(Plan.groupName(group)) hooked \(Plan.names[host])"
     case .quiet: "quiet"
     }

@@ -329,7 +329,10 @@ package struct Swarm {
     // again. A node that was refused by its kernel or a hook is waited for besides.
     let asking: Duration = plan.hasHooks ? Plan.hookTimeout * 4 : .zero
     add(.await(.settled(best: false), within: .seconds(6) + plan.interval * 20 + asking))
-    for group in 0..<plan.groups { add(.expect(.outage(group: group, atMost: longestOutage + asking))) }
+    // The votes for a master that has just been rebooted last for as long as its timeout had grown.
+    for group in 0..<plan.groups {
+      add(.expect(.outage(group: group, atMost: longestOutage + asking, plusGrowth: plan.hasQuorum)))
+    }
     // Peers that refused are not asked again for ten seconds.
     let patience = Duration.seconds(20) + plan.interval * 6 + plan.preemptDelay + asking * 2
     add(.await(.settled(best: true), within: patience))

@@ -176,11 +176,7 @@ final class HandoverCheck {
 
   /// Whether enough hosts have a vote to give.
   private func hasMajorityOfVoters(_ world: World) -> Bool {
-    let voters = world.hosts.count { host in
-      let time = host.clock.time(at: world.now)
-      return host.agent?.node.context(at: time).quorum.map { $0.muteUntil <= time } ?? false
-    }
-    return voters > world.hosts.count / 2
+    world.hosts.count { world.mayVote($0) == true } > world.hosts.count / 2
   }
 
   private func isExcused(_ group: Int, by host: Int, began: Int64, since: Int64, _ world: World) -> Bool {

@@ -2,6 +2,7 @@
 // was, or when it takes back what it has just handed over or lost in a hiccup.
 
 import Election
+import Settings
 
 /// Watches the promotions of such hosts.
 final class ManualCheck {
@@ -30,9 +31,8 @@ final class ManualCheck {
     let patience: Duration = .seconds(3) + Plan.hookTimeout * 2 + (world.plan.drain ?? .zero)
     if let asked = askedAt[group], world.now - asked < patience.nanoseconds { return }
     // A successor whose kernel is silent fails only after the kernel timeout, which grows with the detection time.
-    let kernel: Duration? = world.hosts[host].agent?.node.context(at: world.hosts[host].clock.time(at: world.now))
-      .kernelTimeout
-    let window: Duration = patience + max((kernel ?? .zero) - .milliseconds(500), .zero)
+    let kernel: Duration? = world.context(of: world.hosts[host])?.kernelTimeout
+    let window: Duration = patience + max((kernel ?? .zero) - Timing.phaseDeadline, .zero)
     if let handedOver = handedOverAt[place], world.now - handedOver < window.nanoseconds { return }
     world.violate("Manual", "\(Plan.names[host]) takes \(name) (\(reason)), and nobody has asked for that")
   }

@@ -83,6 +83,11 @@ final class PromiseCheck {
     longestOutage = longestOutage.map { _ in 0 }
   }
 
+  /// By how much stalls had lengthened a timeout that could still be running at the mark.
+  func growthAtMark(_ world: World) -> Duration {
+    world.checks.wire.patience(in: mark - AdaptiveTimeout.longest.nanoseconds...mark, world)
+  }
+
   /// The longest time since the mark in which no host answered for a group.
   func outage(of group: Int, _ world: World) -> Duration {
     guard silentSince.indices.contains(group) else { return .nanoseconds(world.now - mark) }

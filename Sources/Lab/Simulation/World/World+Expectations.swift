@@ -66,10 +66,11 @@ extension World {
       let complaint = (0..<plan.groups).lazy.compactMap { self.unsettledReason($0, best: best) }.first
       return (complaint ?? complaintOfLeftovers()).map { ("I3", $0) }
     // A reload may have removed it.
-    case .outage(let group, _) where group >= plan.groups: return nil
-    case .outage(let group, let most):
+    case .outage(let group, _, _) where group >= plan.groups: return nil
+    case .outage(let group, let most, let plusGrowth):
       let outage = checks.promises.outage(of: group, self)
-      return outage <= most ? nil : ("Expectation", "\(expectation), but it was \(outage.readable)")
+      let growth: Duration = plusGrowth ? checks.promises.growthAtMark(self) : .zero
+      return outage <= most + growth ? nil : ("Expectation", "\(expectation), but it was \(outage.readable)")
     case .hooked(let group, let wanted):
       let found: [Int] = checks.nodes.lastHooked[WireID(name: Plan.groupName(group))].map { [$0] } ?? []
       return found == [wanted] ? nil : ("Expectation", "\(expectation), but it is \(names(found))")
@@ -107,7 +108,7 @@ extension World {
       return "\(names([host])) is leaving"
     }
     // The master may be using up a lease that restarted voters will not renew.
-    if plan.hasQuorum, let host = hosts.indices.first(where: { abstains(hosts[$0]) }) {
+    if plan.hasQuorum, let host = hosts.indices.first(where: { mayVote(hosts[$0]) == false }) {
       return "\(names([host])) still abstains after its start"
     }
     guard self.group(group, on: hosts[master])?.isHolding == true else {
@@ -147,9 +148,12 @@ extension World {
     return nil
   }
 
-  private func abstains(_ host: SimulatedHost) -> Bool {
-    let time: Instant = host.clock.time(at: now)
-    return host.agent?.node.context(at: time).quorum.map { time < $0.muteUntil } ?? false
+  /// What the groups of a host's agent see now; nil without an agent.
+  func context(of host: SimulatedHost) -> Context? { host.agent?.node.context(at: host.clock.time(at: now)) }
+
+  /// Whether a host may vote by now; nil without an agent or a quorum.
+  func mayVote(_ host: SimulatedHost) -> Bool? {
+    context(of: host).flatMap { context in context.quorum.map { $0.muteUntil <= context.now } }
   }
 
   /// Whether a handover is under way, which may wait for hooks while another host answers, or this one.
@@ -160,14 +164,14 @@ extension World {
   /// Whether a host awaits the group's return or backs off after a refusal. Either can end in a move, even without
   /// `preempt`.
   private func isRecovering(_ group: Int, on host: SimulatedHost) -> Bool {
-    guard let node = host.agent?.node, let group = self.group(group, on: host) else { return false }
-    return group.sparedUntil != nil || group.record(node.context(at: host.clock.time(at: now))).awaitsReturn
+    guard let context = context(of: host), let group = self.group(group, on: host) else { return false }
+    return group.sparedUntil != nil || group.record(context).awaitsReturn
   }
 
   /// Whether a host may not hold a group for now, such as one that is leaving, or whose hook has refused it.
   private func isHindered(_ group: Int, on host: SimulatedHost) -> Bool {
-    guard let node = host.agent?.node, let group = self.group(group, on: host) else { return false }
-    return group.publicState == .fault || group.ineligibility(node.context(at: host.clock.time(at: now))) != nil
+    guard let context = context(of: host), let group = self.group(group, on: host) else { return false }
+    return group.publicState == .fault || group.ineligibility(context) != nil
   }
 
   private func term(of group: Int, on host: SimulatedHost) -> UInt64 { self.group(group, on: host)?.terms.current ?? 0 }
