@@ -137,8 +137,8 @@ final class HandoverCheck {
   private func claimWithoutVotes(besides host: Int, _ world: World) -> Duration {
     var longest: Duration = .zero
     for other in world.hosts.indices where other != host && world.hosts[other].kernel.silentUntil > world.now {
-      guard let node = world.hosts[other].agent?.node else { continue }
-      let kernel: Duration = node.context(at: world.hosts[other].clock.time(at: world.now)).kernelTimeout
+      let state: SimulatedHost = world.hosts[other]
+      guard let node = state.agent?.node, let kernel = world.context(of: state)?.kernelTimeout else { continue }
       for group in node.groups where group.needsMajority && group.publicState == .master && !group.needsLease {
         longest = max(longest, kernel + group.settings.rideThrough)
       }

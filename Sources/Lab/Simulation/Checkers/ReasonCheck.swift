@@ -120,8 +120,9 @@ final class ReasonCheck {
     case .handedOverBy, .successorFailed: return nil
     default: break
     }
-    guard let node = world.hosts[host].agent?.node else { return nil }
-    let context = node.context(at: world.hosts[host].clock.time(at: world.now))
+    guard let node = world.hosts[host].agent?.node, let context = world.context(of: world.hosts[host]) else {
+      return nil
+    }
     if let since = backupSince[WireLog.GroupKey(host: host, group: group)],
       let patience = node.groups.first(where: { Plan.id(of: $0.id) == group })?.timeout(context),
       Duration.nanoseconds(world.now - since) >= patience.scaled(by: 1 - Timing.drift)

@@ -148,7 +148,7 @@ extension World {
     return nil
   }
 
-  /// What the groups of a host's agent see now; nil without an agent.
+  /// The node's context at the current time on its host's clock, or nil if the host runs no agent.
   func context(of host: SimulatedHost) -> Context? { host.agent?.node.context(at: host.clock.time(at: now)) }
 
   /// Whether a host may vote by now; nil without an agent or a quorum.
