@@ -49,14 +49,17 @@ extension Node {
     return !mayBeStale || !health.leaseLosses.isPaid(at: now)
   }
 
-  /// Handles a stall that was not found by a late timer.
-  mutating func holdDown(at now: Instant) {
-    beginHoldDown(at: now)
-    noteWakeUp(at: now)
+  /// Handles a stall that the guardian or a peer's clock has shown. Every group is evaluated after `change`, so that the
+  /// peers learn of the hold-down.
+  mutating func holdDown(_ turn: inout Turn, _ change: (inout Group, inout Pass) -> Void = { _, _ in }) {
+    // `noticeLateness` may already have counted this stall, with or without a hold-down.
+    if !health.isNoted || health.holdDownUntil == nil { beginHoldDown(at: turn.now) }
+    if !health.isNoted { noteWakeUp(at: turn.now) }
+    updateAll(&turn, change)
   }
 
   /// A late agent promotes nothing for one detection time.
-  mutating func beginHoldDown(at now: Instant) { health.holdDown(for: timing.detectionTime(), at: now) }
+  private mutating func beginHoldDown(at now: Instant) { health.holdDown(for: timing.detectionTime(), at: now) }
 
   /// Keeps this agent's own stall from being blamed on its peers or the network.
   private mutating func noteWakeUp(at now: Instant) {
@@ -96,9 +99,8 @@ extension Node {
     for index in sessions.indices { sessions[index].forgetClock() }
     guard groups.contains(where: \.isUnderLease), health.leaseLosses.isPaid(at: turn.now) else { return }
     health.standstill?.hasCostLease = true
-    holdDown(at: turn.now)
     health.leaseLosses.note(at: turn.now)
-    updateAll(&turn) { $0.stepDown(because: .stoodStill, &$1) }
+    holdDown(&turn) { $0.stepDown(because: .stoodStill, &$1) }
   }
 
   /// Reports a pause of this host once a fresh heartbeat, which shows the full length, has had time to arrive.

@@ -71,10 +71,7 @@ extension Node {
       // A backup hung within its last turn. An old master may have taken back a group whose release is still queued.
       guard loss == .expired else { return }
       if !health.isNoted { turn.outbox.journal(.late(turn.now - (health.lastTurn ?? turn.now))) }
-      let wasHeldDown: Bool = context(at: turn.now).isHeldDown
-      holdDownOnce(at: turn.now)
-      if !wasHeldDown { updateAll(&turn) }
-      return
+      return holdDown(&turn)
     }
     // The votes arrived after the kernel had closed the gate, so only the groups that need a majority are released.
     if loss == .quorumExpired { return stepDownWithoutMajority(&turn) }
@@ -82,18 +79,11 @@ extension Node {
     switch loss {
     case .quorumExpired: break
     case .expired:
-      holdDownOnce(at: turn.now)
       if counters.contains(.needsLease) { health.leaseLosses.note(at: turn.now) }
-      updateAll(&turn) { $0.stepDown(because: .leaseExpired, &$1) }
+      holdDown(&turn) { $0.stepDown(because: .leaseExpired, &$1) }
     case .refused(let cause):
       updateAll(&turn) { $0.leaseRefused(cause, &$1) }
     }
-  }
-
-  /// `noticeLateness` may already have counted this stall, with or without a hold-down.
-  private mutating func holdDownOnce(at now: Instant) {
-    if !health.isNoted { holdDown(at: now) }
-    if health.holdDownUntil == nil { beginHoldDown(at: now) }
   }
 
   // MARK: The guardian
