@@ -32,6 +32,8 @@ final class PromiseCheck {
   /// The outages of each group since the mark: the longest, and since when nobody answers.
   private var longestOutage: [Int64] = []
   private var silentSince: [Int64?] = []
+  /// When a master of each group last lost power.
+  private var powerLostAt: [Int: Int64] = [:]
   /// When it last changed who answers for some group.
   private(set) var lastMove: Int64 = .min
   private(set) var mark: Int64 = 0
@@ -83,9 +85,15 @@ final class PromiseCheck {
     longestOutage = longestOutage.map { _ in 0 }
   }
 
-  /// By how much stalls had lengthened a timeout that could still be running at the mark.
-  func growthAtMark(_ world: World) -> Duration {
-    world.checks.wire.patience(in: mark - AdaptiveTimeout.longest.nanoseconds...mark, world)
+  func masterLostPower(_ groups: some Sequence<Int>, _ world: World) {
+    for group in groups { powerLostAt[group] = world.now }
+  }
+
+  /// By how much stalls had lengthened the timeout when a group's master lost power, less what has passed by the mark.
+  func growth(of group: Int, _ world: World) -> Duration {
+    guard let loss = powerLostAt[group] else { return .zero }
+    let growth: Duration = world.checks.wire.patience(in: loss - AdaptiveTimeout.longest.nanoseconds...loss, world)
+    return max(growth - .nanoseconds(max(mark - loss, 0)), .zero)
   }
 
   /// The longest time since the mark in which no host answered for a group.

@@ -69,7 +69,7 @@ extension World {
     case .outage(let group, _, _) where group >= plan.groups: return nil
     case .outage(let group, let most, let plusGrowth):
       let outage = checks.promises.outage(of: group, self)
-      let growth: Duration = plusGrowth ? checks.promises.growthAtMark(self) : .zero
+      let growth: Duration = plusGrowth ? checks.promises.growth(of: group, self) : .zero
       return outage <= most + growth ? nil : ("Expectation", "\(expectation), but it was \(outage.readable)")
     case .hooked(let group, let wanted):
       let found: [Int] = checks.nodes.lastHooked[WireID(name: Plan.groupName(group))].map { [$0] } ?? []
