@@ -18,6 +18,8 @@ VARYING: dict[str, str] = {
     r"\d{4}-\d\d-\d\dT[\d:.]+Z": "<time>",
     r"\b(\d+ min )?\d+(\.\d+)? (µs|ms|s|min)\b": "<duration>",
     r"(?<=term )\d+|\d+(?= liveness checks)": "<count>",
+    # The drill names the measurement that failed longest, and two at the same port differ only by when they sample.
+    r"(?<=In all, )(tcp|http)\b": "<measurement>",
 }
 
 
