@@ -83,6 +83,9 @@ extension Node {
       holdDown(&turn) { $0.stepDown(because: .leaseExpired, &$1) }
     case .refused(let cause):
       updateAll(&turn) { $0.leaseRefused(cause, &$1) }
+      // That evaluation may have taken another group, for which the kernel must be asked anew.
+      lease.end(.node)
+      lease.end(.quorum)
     }
   }
 
