@@ -30,8 +30,11 @@ struct Operators {
   mutating func answered(_ request: UInt64, _ answer: HandoverAnswer, _ world: World) {
     guard let former = unanswered.removeValue(forKey: request), let group = requests[request] else { return }
     guard case .done(let master) = answer else { return targets[group, default: []].formUnion(former) }
-    if let host = Plan.names.firstIndex(of: master) { targets[group, default: []].insert(host) }
-    if world.answering(group: group).count > 1 { contested.insert(group) } else { contested.remove(group) }
+    guard let host = Plan.names.firstIndex(of: master) else { return }
+    targets[group, default: []].insert(host)
+    // The target itself may not have added the VIPs yet.
+    let hasRival: Bool = world.answering(group: group).contains { $0 != host }
+    if hasRival { contested.insert(group) } else { contested.remove(group) }
   }
 
   /// Counts a handover that still lacks its answer, since the operator's agent may die before it gives one.
