@@ -314,10 +314,10 @@ final class AnswerCheck {
       || outlivesLostHeartbeat(from: from, to: to, world)
   }
 
-  /// Whether a host that no longer runs holds a lease that stalls had lengthened, from a heartbeat that the other never got.
+  /// Whether a stopped or stalled host holds a lease that stalls had lengthened, from a heartbeat that the other never got.
   private func outlivesLostHeartbeat(from: Int, to: Int, _ world: World) -> Bool {
     let ledger = world.network.ledger(from: from, to: to)
-    guard ledger.losses > 0, world.hosts[from].agent?.isStopped != false else { return false }
+    guard ledger.losses > 0, world.hosts[from].agent?.isRunning != true else { return false }
     let growth: Duration = world.checks.wire.patience(in: min(ledger.lastLost, world.now)...world.now, world)
     return growth > .zero && world.now <= ledger.lastLost + (world.timing.leaseRunsOut + growth).nanoseconds
   }
