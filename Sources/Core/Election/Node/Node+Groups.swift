@@ -21,7 +21,7 @@ extension Node {
       members: settingsIndex.members,
       peers: peers,
       timing: timing,
-      formerLeaseEnds: schedule.intervals.former?.until,
+      formerLeaseEnds: formerLeaseEnds,
       reachSince: links.reach.since,
       isCutOff: links.reach.isCutOff,
       ownInterfaces: links.reach.interfaces,

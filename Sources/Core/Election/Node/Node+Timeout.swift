@@ -115,10 +115,17 @@ extension Node {
     turn.outbox.journal(.timeoutChanged(timeout))
   }
 
+  /// When the lease ends that a peer may hold under the longer interval that the agent's previous run saved.
+  var formerLeaseEnds: Instant? {
+    schedule.intervals.former?.leaseEnds(renewedAt: sessions.compactMap(\.lastUnadmitted).max())
+  }
+
   /// Returns the longest heartbeat interval announced by this node or by any node whose lease may still be running.
   func longestInterval(at now: Instant) -> Duration {
     var longest = schedule.intervals.own.announced
-    if let former = schedule.intervals.former, now < former.until { longest = max(longest, former.interval) }
+    if let former = schedule.intervals.former, let ends = formerLeaseEnds, now < ends {
+      longest = max(longest, former.interval)
+    }
     for session in sessions where session.isAlive { longest = max(longest, session.timing.interval) }
     return longest
   }

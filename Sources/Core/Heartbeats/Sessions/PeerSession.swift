@@ -345,6 +345,9 @@ package struct PeerSession: Hashable, Codable, Sendable {
     return false
   }
 
+  /// When the last heartbeat arrived from a peer that has never been admitted.
+  package var lastUnadmitted: Instant? { liveness == .unheard ? admission.lastAttempt : nil }
+
   /// Until when to wait for a peer that is sending but has not been admitted; nil if there is no such attempt.
   ///
   /// A live agent is admitted within a few round trips. Replays of a dead one may go on for ever, so the wait is

@@ -20,6 +20,14 @@ struct Intervals: Hashable, Codable, Sendable {
     let interval: Duration
     /// Until when a master that used this interval, and died before this agent heard it, may still answer for its VIPs.
     let until: Instant
+
+    /// Returns when such a master's lease ends. Each heartbeat renews it, including one that is not admitted yet. Those
+    /// may be replays, so they add two detection times at most.
+    func leaseEnds(renewedAt attempt: Instant?) -> Instant {
+      guard let attempt else { return until }
+      let detectionTime: Duration = Timing(interval: interval).detectionTime()
+      return max(until, min(attempt + detectionTime, until + detectionTime * 2))
+    }
   }
 
   init(_ interval: Duration, kept: Duration?) { (own, self.kept) = (OwnInterval(interval), kept) }
