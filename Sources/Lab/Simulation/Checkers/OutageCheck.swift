@@ -121,7 +121,7 @@ final class OutageCheck {
       else { return }
       var verdict = probe.errorVerdict + (probe.askers?.delay ?? .zero)
       // A failure just after a hook has a grace. Docs/Design/Election.md#a-hook-that-restarts-the-service
-      let lastHook: Int64? = world.judge.hooks.last { $0.host == host }?.time.upperBound
+      let lastHook: Int64? = world.judge.hooks.filter { $0.host == host }.map(\.time.upperBound).max()
       if let lastHook, world.now <= lastHook + Plan.hookGrace.nanoseconds { verdict += Plan.hookGrace }
       // Successor and master probe afresh, and the question or the answer may be overtaken and repeated.
       if case .weight = probe.specification.consequence { verdict += World.freshProbeTime * 2 + .milliseconds(21) }
