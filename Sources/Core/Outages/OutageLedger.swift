@@ -34,6 +34,8 @@ package struct OutageLedger {
     var isAnnounced: Bool = false
     /// Whether another master has served all along, so that this node's release is no outage.
     var wasCutOff: Bool = false
+    /// Whether this node began an outage by letting go without a successor, and has seen no other master since.
+    var hasLapsed: Bool = false
     /// The outage that the present master ended, if it was not heard when that began.
     var witnessed: (since: Instant, until: Instant, cause: OutageCause)?
 
@@ -184,6 +186,9 @@ package struct OutageLedger {
       doubted[group] = nil
       standings[group]?.outage = nil
       standings[group]?.wasCutOff = true
+    case .rivalSeen(let group, _) where standings[group]?.hasLapsed == true:
+      // A stand-in served while this node received nothing, and reports the outage that clients saw.
+      doubted[group]?.removeAll()
     case .heartbeatsBlocked(let group, let master): standings[group] = Standing(holder: .node(master))
     case .unknownHolder(let group, let mac): standings[group] = Standing(holder: .node(mac.description))
     case .vacant(let group, let span):
@@ -283,11 +288,12 @@ package struct OutageLedger {
     guard standings[group]?.wasCutOff != true else { return standings[group] = Standing() }
     var standing: Standing = standings[group] ?? Standing()
     standing.culprit = nil
-    standing.begin(at: now, OutageCause(reason.origin, isPlanned: reason.isPlanned, "\(reason)"))
     switch reason {
     case .handedOverTo, .givenUp, .ineligible: standing.holder = .released(at: now)
     default: standing.holder = .nobody
     }
+    standing.hasLapsed = standing.holder == .nobody && standing.outage == nil
+    standing.begin(at: now, OutageCause(reason.origin, isPlanned: reason.isPlanned, "\(reason)"))
     standings[group] = standing
   }
 

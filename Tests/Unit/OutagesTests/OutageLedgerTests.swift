@@ -205,6 +205,18 @@ struct OutageLedgerTests {
   }
 
   @Test(arguments: [false, true])
+  func `a master that wakes up cut off leaves the outage to its stand-in`(hasStandIn: Bool) {
+    var stage = Stage()
+    stage.take(at: 10)
+    stage.release(.late(.seconds(1)), at: 2_000)
+    stage.isUnreached = true
+    stage.take(at: 2_600)
+    if hasStandIn { stage.note(.rivalSeen(group: "web", node: "beta"), at: 3_000) }
+    stage.ledger.confirm { _ in false }
+    #expect(stage.found == (hasStandIn ? [] : [[2_000, 600]]))
+  }
+
+  @Test(arguments: [false, true])
   func `an outage ends when the service answers, not at rise or with a later move`(moves: Bool) {
     var stage = Stage()
     var probe = stage.health.probes[0].specification

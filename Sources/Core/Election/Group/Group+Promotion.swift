@@ -54,6 +54,7 @@ extension Group {
     keepTerm(&pass)
     var mastership = Mastership(since: start ?? pass.now, phase: .acquiring(operation: operation))
     mastership.hookRun = hookRun
+    mastership.isResumed = resumes
     if case .native = election, !resumes {
       // A master that has announced its end is known to be gone.
       mastership.isUnwitnessed =

@@ -40,6 +40,8 @@ package struct Mastership: Hashable, Codable, Sendable {
   var hasMetRival = false
   /// Whether this node took over from a silent master, and has no sign yet that any host can reach it.
   var isUnwitnessed = false
+  /// Whether the owner has taken its group again after a hiccup.
+  var isResumed: Bool = false
   /// The last run of the `master` hook. Nil while its first run is still to come.
   var hookRun: MasterHookRun?
   /// The ineligibility despite which the group stays here, since no live node is eligible.

@@ -29,10 +29,13 @@ extension Node {
     for index in sessions.indices { sessions[index].traffic.counted(count, anywhere: anywhere, at: now) }
   }
 
-  /// Whether this node has taken a group over where no client may have seen it.
+  /// Whether this node has taken a group over, or resumed it, where no client may have seen it.
   package func isUnreached(in group: String) -> Bool {
-    guard sessions.contains(where: { $0.traffic.hasReceived == false }), let index = index(of: WireID(name: group))
-    else { return false }
-    return groups[index].state.mastership?.isUnwitnessed == true
+    guard let index = index(of: WireID(name: group)), let mastership = groups[index].state.mastership else {
+      return false
+    }
+    return sessions.contains {
+      $0.traffic.hasReceived == false && (mastership.isUnwitnessed || mastership.isResumed && !$0.isAlive)
+    }
   }
 }
