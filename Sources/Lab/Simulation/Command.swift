@@ -253,7 +253,7 @@ package enum Command: Hashable, Sendable {
     /// One host answers for each group, and if `best`, the one that should.
     case settled(best: Bool)
     /// Since the mark, nobody answered for a group for at most this long at a stretch. `plusGrowth` adds as much as stalls
-    /// had lengthened the timeout of a master that lost power.
+    /// had lengthened the timeout, if the master lost power or restarted voters leave no majority.
     case outage(group: Int, atMost: Duration, plusGrowth: Bool = false)
     /// The last hook that could have moved something to its host, `master` or `before-promote`, ran on this one.
     case hooked(group: Int, Int)

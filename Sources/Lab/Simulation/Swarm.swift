@@ -329,7 +329,7 @@ package struct Swarm {
     // again. A node that was refused by its kernel or a hook is waited for besides.
     let asking: Duration = plan.hasHooks ? Plan.hookTimeout * 4 : .zero
     add(.await(.settled(best: false), within: .seconds(6) + plan.interval * 20 + asking))
-    // The votes for a master that has just been rebooted last for as long as its timeout had grown.
+    // Votes that a restart has orphaned or forgotten last for as long as the timeout had grown.
     for group in 0..<plan.groups {
       add(.expect(.outage(group: group, atMost: longestOutage + asking, plusGrowth: plan.hasQuorum)))
     }

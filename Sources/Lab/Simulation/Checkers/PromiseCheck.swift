@@ -34,6 +34,8 @@ final class PromiseCheck {
   private var silentSince: [Int64?] = []
   /// When a master of each group last lost power.
   private var powerLostAt: [Int: Int64] = [:]
+  /// Whether restarted voters left no majority at the mark.
+  private var lackedVoters: Bool = false
   /// When it last changed who answers for some group.
   private(set) var lastMove: Int64 = .min
   private(set) var mark: Int64 = 0
@@ -83,15 +85,18 @@ final class PromiseCheck {
   func setMark(_ world: World) {
     mark = world.now
     longestOutage = longestOutage.map { _ in 0 }
+    let voters: Int = world.hosts.count + (world.plan.arbiterLoss == nil ? 0 : 1)
+    lackedVoters = world.hosts.count { world.mayVote($0) == false } * 2 >= voters
   }
 
   func masterLostPower(_ groups: some Sequence<Int>, _ world: World) {
     for group in groups { powerLostAt[group] = world.now }
   }
 
-  /// By how much stalls had lengthened the timeout when a group's master lost power, less what has passed by the mark.
+  /// By how much stalls had lengthened the timeout when a group's master lost power or its voters restarted, less what
+  /// has passed by the mark.
   func growth(of group: Int, _ world: World) -> Duration {
-    guard let loss = powerLostAt[group] else { return .zero }
+    guard let loss = lackedVoters ? mark : powerLostAt[group] else { return .zero }
     let growth: Duration = world.checks.wire.patience(in: loss - AdaptiveTimeout.longest.nanoseconds...loss, world)
     return max(growth - .nanoseconds(max(mark - loss, 0)), .zero)
   }
