@@ -67,7 +67,7 @@ extension Group {
     let former = peers[node].record
     // A peer that has just yielded or was unheard until now may have been master, so neighbours may have cached its
     // MAC.
-    let isFirst = former == nil && record.state != .master
+    let isFirst = former == nil
     let yieldsNow = record.hasYielded && former?.hasYielded != true
     // A VIP that the peer could not serve until now may have been configured on that host by hand.
     let canServeMore = former.map { record.lacking < $0.lacking } ?? false

@@ -36,8 +36,8 @@ extension Group {
     announceAnew(pass.context)
     // The hook is rerun after two advertisement intervals, by when the other master should have yielded.
     repeatMasterHook(from: pass.now + advertisement.interval * 2)
-    guard !mastership.hasRival else { return }
-    state.updateMastership { $0.hasRival = true }
+    guard !mastership.hasMetRival else { return }
+    state.updateMastership { ($0.hasRival, $0.hasMetRival) = (true, true) }
     pass.journal(.rivalSeen(group: settings.name, node: pass.context.members.name(ofRouter: source)))
   }
 
