@@ -13,7 +13,8 @@ extension World {
     let start: Int64 = end
     var times = 0
     while violation == nil {
-      end = min(max(end, start + dampingTime.nanoseconds, sparedUntil + span.nanoseconds), latest)
+      // A damped node's wait begins only when its backoff has ended.
+      end = min(max(end, max(start, sparedUntil + span.nanoseconds) + dampingTime.nanoseconds), latest)
       let complaint = complaint(expectation)
       times = complaint == nil ? times + 1 : 0
       if times == 4 { return }
