@@ -176,6 +176,44 @@ struct AvailabilityReportTests {
     #expect(try report([again("1")]).outages == [] && report([again("2")]).outages.count == 1)
   }
 
+  /// Alpha stalls 100 s ago, wakes up cut off, and hears of beta's takeover 50 s ago.
+  private func wokenAlpha(_ meanwhile: [EventRecord] = []) -> [EventRecord] {
+    [alpha[0], record("transition", ["from": "master", "to": "backup", "term": "1"], ago: .seconds(99))] + meanwhile
+      + [outage("1", began: 100.2, lasted: 0.2, notedAgo: 49.99)]
+  }
+
+  private var sightOfBeta: EventRecord { record("master", ["node": "beta", "term": "2"], ago: .seconds(50)) }
+
+  @Test func `a node that hears late of a takeover knows nothing of the time since`() throws {
+    let alone = try report([wokenAlpha([sightOfBeta])])
+    #expect(alone.outages.map(\.seconds) == [0.2] && alone.unknownSeconds == 49)
+    let resumed = record("transition", ["from": "backup", "to": "master", "term": "2"], ago: .seconds(97))
+    #expect(try report([wokenAlpha([resumed])]).outages.map(\.seconds) == [0.2])
+  }
+
+  @Test func `late news hides no outage that was measured, goes on, or came before or after`() throws {
+    let measured = outage("2", began: 80, lasted: 5, notedAgo: 49.98)
+    #expect(try report([wokenAlpha([sightOfBeta]) + [measured]]).outages.map(\.seconds) == [0.2, 5])
+    #expect(try report([wokenAlpha()]).outages.map(\.seconds) == [0.2, 99])
+    let lapses = [300, 30].flatMap { ago in
+      [
+        record("transition", ["from": "master", "to": "backup"], ago: .seconds(ago)),
+        record("transition", ["from": "backup", "to": "master"], ago: .seconds(ago - 7)),
+      ]
+    }
+    #expect(try report([wokenAlpha([sightOfBeta]) + lapses]).outages.map(\.seconds) == [7, 0.2, 7])
+  }
+
+  @Test func `a master that is first heard after a cut says nothing of the clocks`() throws {
+    let lost = record("peer", ["node": "beta", "became": "dead"], ago: .seconds(98), group: nil)
+    // The heartbeat's report is journalled before the peer's return.
+    let back = record("peer", ["node": "beta", "became": "alive"], ago: .seconds(49.999), group: nil)
+    let journal = wokenAlpha([lost, sightOfBeta, back])
+    #expect(Array(beta.dropFirst()).aligned(to: journal) == Array(beta.dropFirst()))
+    let both = try report([journal, beta])
+    #expect(both.outages.map(\.seconds) == [0.2] && both.unknownSeconds == 0)
+  }
+
   @Test func `a takeover that reached nobody ends no outage and begins none`() throws {
     let end = [
       record("ride-through", ["node": "alpha", "phase": "cut-off"], ago: .seconds(12)),

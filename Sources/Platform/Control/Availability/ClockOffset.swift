@@ -19,12 +19,19 @@ private struct Terms {
 
   init(_ records: [EventRecord]) {
     var heardSince = Timestamp(milliseconds: 0)
+    // The journal may have a returning peer's report before its return.
+    var unheard: Set<String> = []
     for record in records {
       if record.kind == .start || record.peer?.became == .alive { heardSince = record.time }
+      if let peer = record.peer, let node = peer.node {
+        if peer.became == .dead { unheard.insert(node) } else { unheard.remove(node) }
+      }
       guard let group = record.group, let term = record.transition?.term ?? record.master?.term else { continue }
       let key = Key(group: group, term: term)
       if record.transition?.to == .master { own[key] = record.time.milliseconds }
-      if record.kind == .master, record.level == .info, record.time - heardSince > Self.news {
+      if let node = record.master?.node, record.level == .info, !unheard.contains(node),
+        record.time - heardSince > Self.news
+      {
         seen[key] = record.time.milliseconds
       }
     }

@@ -14,7 +14,7 @@ struct NotedOutages {
   private var ongoing: (outage: Outage, master: String)?
 
   /// By how much the times of one outage may differ between the node that measured it and another.
-  private static let tolerance: Duration = .milliseconds(100)
+  static let tolerance: Duration = .milliseconds(100)
   /// By how much two notices may differ about one moment: they are delayed, and the journal counts milliseconds.
   static let jitter: Duration = .milliseconds(20)
 

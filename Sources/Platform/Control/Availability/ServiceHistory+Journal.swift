@@ -39,6 +39,9 @@ extension ServiceHistory {
           histories[group]?.take(sighting, at: time.instant)
         }
       }
+      if record.kind == .outage, let age = record.outage?.age, let length = record.outage?.length {
+        for group in record.namedGroups ?? [] { histories[group]?.learn(servedAt: record.time.instant - age + length) }
+      }
     }
     return histories
   }

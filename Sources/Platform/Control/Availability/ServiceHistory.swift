@@ -126,6 +126,18 @@ package struct ServiceHistory: Sendable {
     }
   }
 
+  /// Takes the news that an outage ended at `time`. If the node has since believed in further ones, it was out of touch,
+  /// and knows nothing of those periods. A real outage among them has a notice of its own.
+  mutating func learn(servedAt time: Instant) {
+    // An outage that goes on is left alone, and so is one that is short enough to pass while a notice is on its way.
+    for index in spans.indices.dropLast().reversed().prefix(while: { spans[$0].since >= time }) {
+      let since: Instant = spans[index].since
+      if case .unserved = spans[index].standing, spans[index + 1].since - since > NotedOutages.tolerance {
+        spans[index] = Span(since: since, standing: .unknown)
+      }
+    }
+  }
+
   /// Fills in the state since the agent's start, once it is known.
   private mutating func settle(served: Bool) {
     guard let start = beganAt else { return }
