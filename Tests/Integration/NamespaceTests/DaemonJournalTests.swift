@@ -116,9 +116,9 @@ extension BatonTests {
         for host in pair.hosts { try pair.write(DaemonPlan(), on: host) }
         for host in pair.hosts { try pair.start(on: host) }
         try pair.waitUntilSettled(master: alpha)
-        // A directory stands where the file is written.
+        // A directory stands where the file is written. The agent may still be writing there, which it does on another thread.
         let obstacle = pair.runtime(of: alpha) + "/state.json.new"
-        try Tool.run(["mkdir", obstacle])
+        try pair.wait(for: "a directory at \(obstacle)") { mkdir(obstacle, 0o700) == 0 }
         let on = try pair.baton(alpha, "maintenance", "on").output
         #expect(on.contains("this may not survive a restart: ") && on.contains("state.json.new"), "\(on)")
         #expect(try pair.baton(alpha, "diagnose").output.contains("may be forgotten by the next start"))
