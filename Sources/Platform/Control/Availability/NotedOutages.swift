@@ -21,20 +21,17 @@ struct NotedOutages {
   /// Takes a journal's next record that concerns the group, or the node.
   mutating func take(_ record: EventRecord, kind: EventKind) {
     guard record.kind == kind else { return interrupt(by: record) }
-    guard let notice = record.outage, let id = notice.id, let age = notice.age else { return }
+    guard let notice = record.outage, let id = notice.id, let (from, until) = record.notedPeriod else { return }
     let cause = notice.cause
-    let from: Instant = record.time.instant - age
-    guard let length = notice.length else {
+    guard let until else {
       ongoing = (Outage(from: from, until: from, cause: cause), notice.node ?? "")
       return
     }
-    if let start = ongoing?.outage.from, ongoing?.master == notice.node,
-      start < from + length + Self.tolerance
-    {
-      if from < start + Self.tolerance { ongoing = nil } else { finish(at: from + length) }
+    if let start = ongoing?.outage.from, ongoing?.master == notice.node, start < until + Self.tolerance {
+      if from < start + Self.tolerance { ongoing = nil } else { finish(at: until) }
     }
     // An outage without length was withdrawn.
-    if measured[id] == nil, length > .zero { measured[id] = Outage(from: from, until: from + length, cause: cause) }
+    if measured[id] == nil, until > from { measured[id] = Outage(from: from, until: until, cause: cause) }
   }
 
   /// All that was recorded, in any order.

@@ -39,8 +39,8 @@ extension ServiceHistory {
           histories[group]?.take(sighting, at: time.instant)
         }
       }
-      if record.kind == .outage, let age = record.outage?.age, let length = record.outage?.length {
-        for group in record.namedGroups ?? [] { histories[group]?.learn(servedAt: record.time.instant - age + length) }
+      if record.kind == .outage, let end = record.notedPeriod?.until {
+        for group in record.namedGroups ?? [] { histories[group]?.learn(servedAt: end) }
       }
     }
     return histories
@@ -50,6 +50,13 @@ extension ServiceHistory {
 extension EventRecord {
   /// The groups that it concerns; nil if it concerns the node.
   var namedGroups: [String]? { groups ?? group.map { [$0] } }
+
+  /// When the outage or uncertain time of a notice began, and when it ended if it has.
+  var notedPeriod: (from: Instant, until: Instant?)? {
+    guard let outage, let age = outage.age else { return nil }
+    let from: Instant = time.instant - age
+    return (from, outage.length.map { from + $0 })
+  }
 
   /// The changes of master that the record shows.
   var sightings: [(Sighting, Timestamp)] {
