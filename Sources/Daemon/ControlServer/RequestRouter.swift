@@ -20,7 +20,7 @@ package final class RequestRouter: ControlHandler {
   private let probes: NIOLoopBoundBox<ProbeRunner?>
   private let reloader: NIOLoopBoundBox<Reloader?>
   /// How long a response waits for a write to disk.
-  private static let diskTimeout: TimeAmount = .milliseconds(500)
+  private static let diskTimeout: Duration = .milliseconds(500)
   /// How many records `why` shows.
   private static let historyLength = 40
 
@@ -165,12 +165,9 @@ package final class RequestRouter: ControlHandler {
   private func note(whetherKept answer: Response, _ reply: @escaping @Sendable (Response) -> Void) {
     guard case .maintenance(let outcome) = answer else { return reply(answer) }
     eventLoop.execute { [journal, eventLoop] in
-      let isWritten = eventLoop.makePromise(of: Void.self)
-      journal.writer.flush { isWritten.succeed() }
-      eventLoop.scheduleTask(in: Self.diskTimeout) { isWritten.succeed() }
-      isWritten.futureResult.whenComplete { _ in
+      journal.writer.confirmState(within: Self.diskTimeout, on: eventLoop).whenSuccess { problem in
         var outcome = outcome
-        outcome.stateProblem = journal.writer.stateProblem
+        outcome.stateProblem = problem
         reply(.maintenance(outcome))
       }
     }

@@ -1,8 +1,10 @@
 // Writes on a thread that may block. A disk can take seconds to sync and a log reader can stall, and neither may delay
 // a heartbeat or `baton status`.
 
+import Base
 import Control
 import Logging
+import NIOCore
 import NIOPosix
 import Synchronization
 
@@ -79,6 +81,16 @@ package final class DiskWriter: Sendable {
 
   /// The error of the last write of the state file; nil if it succeeded.
   package var stateProblem: String? { refusal.withLock(\.self) }
+
+  /// Waits for the writes so far, and says why the state file may lack them; nil if it has them.
+  package func confirmState(within timeout: Duration, on eventLoop: any EventLoop) -> EventLoopFuture<String?> {
+    let problem = eventLoop.makePromise(of: String?.self)
+    flush { [self] in problem.succeed(stateProblem) }
+    eventLoop.scheduleTask(in: TimeAmount(timeout)) { [stateDirectory] in
+      problem.succeed("write \(stateDirectory)/\(StateFile.name): still waiting after \(timeout.readable)")
+    }
+    return problem.futureResult
+  }
 
   /// Calls back on the writer's thread once all earlier writes have finished.
   package func flush(_ completion: @escaping @Sendable () -> Void) {

@@ -2,6 +2,7 @@
 
 import Control
 import Dispatch
+import NIOPosix
 import Testing
 
 @testable import Agent
@@ -39,6 +40,21 @@ struct RecorderTests {
     recorder.finish()
     #expect(lines.all.count == 2 && lines.all.last == "info next")
     #expect(lines.all.first?.contains("write /nowhere/state.json.new: ENOENT") == true, "\(lines.all)")
+  }
+
+  @Test func `a write that is held up is not confirmed, whatever became of the one before`() throws {
+    let loop = MultiThreadedEventLoopGroup.singleton.next()
+    let recorder = DiskWriter(logger: lines.logger(), stateDirectory: "/nowhere")
+    #expect(try recorder.confirmState(within: .seconds(60), on: loop).wait() == nil)
+    for _ in 1...2 {
+      let disk = DispatchSemaphore(value: 0)
+      recorder.flush { disk.wait() }
+      recorder.save(StateFile())
+      let early = try recorder.confirmState(within: .milliseconds(10), on: loop).wait()
+      #expect(early == "write /nowhere/state.json: still waiting after 10 ms")
+      disk.signal()
+      #expect(try recorder.confirmState(within: .seconds(60), on: loop).wait()?.contains("ENOENT") == true)
+    }
   }
 
   @Test func `lines that nobody reads are dropped and counted, and whoever logs does not wait`() {

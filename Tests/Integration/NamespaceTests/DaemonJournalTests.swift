@@ -119,11 +119,20 @@ extension BatonTests {
         // A directory stands where the file is written. The agent may still be writing there, which it does on another thread.
         let obstacle = pair.runtime(of: alpha) + "/state.json.new"
         try pair.wait(for: "a directory at \(obstacle)") { mkdir(obstacle, 0o700) == 0 }
-        let on = try pair.baton(alpha, "maintenance", "on").output
+        // Both commands are repeated while a busy disk delays the result.
+        func maintenance(_ state: String) throws -> String {
+          var output = ""
+          try pair.wait(for: "the disk") {
+            output = (try? pair.baton(alpha, "maintenance", state).output) ?? ""
+            return !output.contains("still waiting")
+          }
+          return output
+        }
+        let on = try maintenance("on")
         #expect(on.contains("this may not survive a restart: ") && on.contains("state.json.new"), "\(on)")
         #expect(try pair.baton(alpha, "diagnose").output.contains("may be forgotten by the next start"))
         try Tool.run(["rmdir", obstacle])
-        #expect(try pair.baton(alpha, "maintenance", "off").output == "alpha is no longer in maintenance\n")
+        #expect(try maintenance("off") == "alpha is no longer in maintenance\n")
       }
     }
   }

@@ -16,7 +16,9 @@ extension BatonTests {
         let (alpha, beta) = (pair.alpha, pair.beta)
         let (status, output) = try pair.baton(alpha, "maintenance", "on")
         #expect(status == 0)
-        #expect(output == "alpha is in maintenance until `baton maintenance off`\n")
+        // A busy disk adds a warning.
+        let lines = output.split(separator: "\n").filter { !$0.contains("state.json: still waiting") }
+        #expect(lines == ["alpha is in maintenance until `baton maintenance off`"])
         #expect(!pair.has(Lab.virtualAddress, alpha), "it answers when it is done")
         try pair.wait(for: "beta to hold the address") { pair.isHeld(by: beta) }
         let term = try #require(pair.group(on: beta)?.term)

@@ -118,7 +118,7 @@ package struct MaintenanceOutcome: Codable, Hashable, Sendable {
   package var stillHeld: [String]
   /// Sentences that name the VIPs that a standby's configuration lacks, for groups that stay for that reason; else nil.
   @Nullable package var obstacles: [String]?
-  /// Why the change could not be saved, so that a restart may lose it; nil if it was saved.
+  /// Why the change is not saved yet, so that a restart may lose it; nil if it was saved.
   @Nullable package var stateProblem: String?
 
   package init(

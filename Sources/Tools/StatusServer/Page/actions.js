@@ -33,7 +33,7 @@ function askToConfirm(button) {
 function tellOutcome(outcome) {
   const reservations = [];
   if (outcome.stillHeld?.length) reservations.push(`${outcome.node} still serves ${outcome.stillHeld.join(", ")}.`);
-  if (outcome.stateProblem) reservations.push(`A restart would forget it: ${outcome.stateProblem}.`);
+  if (outcome.stateProblem) reservations.push(`A restart may forget it: ${outcome.stateProblem}.`);
   tell(["Done.", ...reservations].join(" "), reservations.length ? "warning" : "good");
 }
 
