@@ -87,7 +87,8 @@ package final class DiskWriter: Sendable {
     let problem = eventLoop.makePromise(of: String?.self)
     flush { [self] in problem.succeed(stateProblem) }
     eventLoop.scheduleTask(in: TimeAmount(timeout)) { [stateDirectory] in
-      problem.succeed("write \(stateDirectory)/\(StateFile.name): still waiting after \(timeout.readable)")
+      let cause = "still waiting for the disk or the log reader after \(timeout.readable)"
+      problem.succeed("write \(stateDirectory)/\(StateFile.name): \(cause)")
     }
     return problem.futureResult
   }

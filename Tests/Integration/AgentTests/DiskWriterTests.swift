@@ -51,7 +51,7 @@ struct RecorderTests {
       recorder.flush { disk.wait() }
       recorder.save(StateFile())
       let early = try recorder.confirmState(within: .milliseconds(10), on: loop).wait()
-      #expect(early == "write /nowhere/state.json: still waiting after 10 ms")
+      #expect(early == "write /nowhere/state.json: still waiting for the disk or the log reader after 10 ms")
       disk.signal()
       #expect(try recorder.confirmState(within: .seconds(60), on: loop).wait()?.contains("ENOENT") == true)
     }
