@@ -37,12 +37,6 @@ struct ProbeTraitsTests {
     }
   }
 
-  @Test func `a new kind claims no release that lacks it`() {
-    let released = ProbeTraits.all.count { $0.release <= Version(0, 4, 0) }
-    #expect(released == 15)
-    for traits in ProbeTraits.all { #expect(traits.release <= Version.current, "\(traits.name)") }
-  }
-
   @Test func `each kind appears in the tests of the fingerprint`() throws {
     let tests = try source(in: "Tests/Unit/WireTests")
     let untested = try declaredTypes().filter { !tests.contains("\($0)(") }

@@ -22,8 +22,7 @@ import Testing
     #expect(try failure { try cluster.apply(new) }.message == "nothing was changed")
     cluster["alpha"].refusedByCheck = ":81"
     let refusal: RolloutError = try failure { try cluster.apply(new) }
-    #expect(refusal.kind == .invalid && refusal.details.count == 2 && refusal.details[0] == "alpha: unknown key")
-    #expect(refusal.details.last?.hasPrefix("alpha: its Baton is too old") == true)
+    #expect(refusal.kind == .invalid && refusal.details == ["alpha: unknown key"])
     #expect(try failure { try cluster.apply(new) { $0.skipped = ["betta"] } }.message == "there is no node `betta`")
     cluster["beta"].isUp = false
     #expect(try failure { try cluster.apply(new) }.kind == .unreachable)

@@ -43,13 +43,7 @@ package struct DNSProbe: Codable, Hashable, Sendable {
 }
 
 extension DNSProbe: Probing {
-  package static let traits = ProbeTraits(
-    name: "dns",
-    release: Version(0, 1, 0),
-    tag: [3],
-    subject: .udpService,
-    hasPublicArguments: true
-  )
+  package static let traits = ProbeTraits(name: "dns", tag: [3], subject: .udpService, hasPublicArguments: true)
 
   package var summary: String { "\(name) \(type) at \(endpoint)" }
   package var readable: String { "DNS \(summary)" }

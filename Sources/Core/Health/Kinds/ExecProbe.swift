@@ -18,7 +18,6 @@ package struct ExecProbe: Codable, Hashable, Sendable {
 extension ExecProbe: Probing {
   package static let traits = ProbeTraits(
     name: "exec",
-    release: Version(0, 1, 0),
     tag: [7],
     subject: .serviceIndirectly,
     hasPublicArguments: false

@@ -24,7 +24,6 @@ package struct GRPCProbe: Codable, Hashable, Sendable {
 extension GRPCProbe: Probing {
   package static let traits = ProbeTraits(
     name: "grpc",
-    release: Version(0, 1, 0),
     tag: [8],
     subject: .tcpService(allowsBareConnections: true),
     hasPublicArguments: true

@@ -64,7 +64,6 @@ package struct HTTPProbe: Codable, Hashable, Sendable {
 extension HTTPProbe: Probing {
   package static let traits = ProbeTraits(
     name: "http",
-    release: Version(0, 1, 0),
     tag: [6],
     subject: .tcpService(allowsBareConnections: true),
     hasPublicArguments: false

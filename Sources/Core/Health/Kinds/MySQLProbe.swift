@@ -50,7 +50,6 @@ package struct MySQLProbe: Codable, Hashable, Sendable {
 extension MySQLProbe: Probing {
   package static let traits = ProbeTraits(
     name: "mysql",
-    release: Version(0, 2, 0),
     tag: [10],
     subject: .database(programs: ["mysqld", "mariadbd"], allowsBareConnections: false),
     hasPublicArguments: true

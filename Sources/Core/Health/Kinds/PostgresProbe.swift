@@ -49,7 +49,6 @@ package struct PostgresProbe: Codable, Hashable, Sendable {
 extension PostgresProbe: Probing {
   package static let traits = ProbeTraits(
     name: "postgres",
-    release: Version(0, 1, 0),
     tag: [5],
     subject: .database(programs: ["postgres", "postmaster", "pgbouncer"], allowsBareConnections: true),
     hasPublicArguments: true

@@ -19,8 +19,6 @@ package struct ProbeTraits: Sendable {
 
   /// The configuration key, which the status also shows.
   package let name: String
-  /// The first release that has this kind.
-  package let release: Version
   /// Identifies the kind in the configuration's fingerprint. A tag never changes and is never reused.
   package let tag: [UInt8]
   package let subject: Subject

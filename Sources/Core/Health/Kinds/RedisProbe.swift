@@ -42,7 +42,6 @@ package struct RedisProbe: Codable, Hashable, Sendable {
 extension RedisProbe: Probing {
   package static let traits = ProbeTraits(
     name: "redis",
-    release: Version(0, 1, 0),
     tag: [4],
     subject: .database(programs: ["redis-server", "valkey-server"], allowsBareConnections: true),
     hasPublicArguments: true

@@ -21,7 +21,6 @@ package struct TCPProbe: Codable, Hashable, Sendable {
 extension TCPProbe: Probing {
   package static let traits = ProbeTraits(
     name: "tcp",
-    release: Version(0, 1, 0),
     tag: [1],
     subject: .tcpService(allowsBareConnections: true),
     hasPublicArguments: true

@@ -15,13 +15,7 @@ package struct UDPProbe: Codable, Hashable, Sendable {
 }
 
 extension UDPProbe: Probing {
-  package static let traits = ProbeTraits(
-    name: "udp",
-    release: Version(0, 1, 0),
-    tag: [2],
-    subject: .udpService,
-    hasPublicArguments: true
-  )
+  package static let traits = ProbeTraits(name: "udp", tag: [2], subject: .udpService, hasPublicArguments: true)
 
   package var summary: String { "\(endpoint)" }
   package var readable: String { "UDP \(summary)" }

@@ -67,7 +67,6 @@ package struct ProcessWatch: Codable, Hashable, Sendable, CustomStringConvertibl
 extension ProcessWatch: Watching {
   package static let traits = ProbeTraits(
     name: "process",
-    release: Version(0, 1, 0),
     tag: [9, 1],
     subject: .serviceIndirectly,
     hasPublicArguments: true
@@ -98,13 +97,7 @@ package struct InterfaceWatch: Codable, Hashable, Sendable {
 }
 
 extension InterfaceWatch: Watching {
-  package static let traits = ProbeTraits(
-    name: "interface",
-    release: Version(0, 1, 0),
-    tag: [9, 2],
-    subject: .host,
-    hasPublicArguments: true
-  )
+  package static let traits = ProbeTraits(name: "interface", tag: [9, 2], subject: .host, hasPublicArguments: true)
 
   package var summary: String { name }
   package var noticesEnd: Bool { true }
@@ -145,13 +138,7 @@ package struct GatewayWatch: Codable, Hashable, Sendable, CustomStringConvertibl
 }
 
 extension GatewayWatch: Watching {
-  package static let traits = ProbeTraits(
-    name: "gateway",
-    release: Version(0, 1, 0),
-    tag: [9, 3],
-    subject: .host,
-    hasPublicArguments: true
-  )
+  package static let traits = ProbeTraits(name: "gateway", tag: [9, 3], subject: .host, hasPublicArguments: true)
 
   package var summary: String { description }
   package var noticesEnd: Bool { false }
@@ -189,13 +176,7 @@ package struct FileWatch: Codable, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension FileWatch: Watching {
-  package static let traits = ProbeTraits(
-    name: "file",
-    release: Version(0, 1, 0),
-    tag: [9, 4],
-    subject: .host,
-    hasPublicArguments: true
-  )
+  package static let traits = ProbeTraits(name: "file", tag: [9, 4], subject: .host, hasPublicArguments: true)
 
   package var summary: String { description }
   package var noticesEnd: Bool { true }
@@ -232,13 +213,7 @@ package struct DiskWatch: Codable, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension DiskWatch: Watching {
-  package static let traits = ProbeTraits(
-    name: "disk",
-    release: Version(0, 1, 0),
-    tag: [9, 5],
-    subject: .host,
-    hasPublicArguments: true
-  )
+  package static let traits = ProbeTraits(name: "disk", tag: [9, 5], subject: .host, hasPublicArguments: true)
 
   package var summary: String { description }
   package var noticesEnd: Bool { false }
@@ -292,7 +267,6 @@ package struct ListenerWatch: Codable, Hashable, Sendable, CustomStringConvertib
 extension ListenerWatch: Watching {
   package static let traits = ProbeTraits(
     name: "listener",
-    release: Version(0, 1, 0),
     tag: [9, 6],
     subject: .serviceIndirectly,
     hasPublicArguments: true

@@ -4,8 +4,7 @@ import Base
 import Health
 
 enum WhenFullKey {
-  static let name = "when-full"
-  static let release = Version(0, 5, 0)
+  private static let name = "when-full"
 
   /// Reads the key of a probe, and reports it where it cannot work.
   static func read(_ map: MappingReader, of kind: ProbeSpecification.Kind?, peers: PeerRule?, hasVIPs: Bool)

@@ -1,5 +1,5 @@
-// A key's name, its release and the settings that it decides stand in one row. The rows build the settings, name the
-// changes of a reload, and tell `baton apply` which daemons are too old for a file.
+// A key's name and the settings that it decides stand in one row. The rows build the settings, and name the changes of
+// a reload.
 
 import Base
 
@@ -11,22 +11,19 @@ struct KeyTable<Source, Whole> {
   struct Row {
     /// A nested key has dots in its name.
     let name: String
-    let release: Version
     let fields: [KeyField<Source, Whole>]
   }
 
   /// A reload names changed keys in this order.
   var rows: [Row] = []
 
-  /// A nested key without a row has the release of its section.
   mutating func add(
     _ name: String,
     in sections: [String] = [],
-    since release: Version,
     _ fields: KeyField<Source, Whole>...
   ) {
     let path: [String] = sections + [name]
-    rows.append(Row(name: path.joined(separator: "."), release: release, fields: fields))
+    rows.append(Row(name: path.joined(separator: "."), fields: fields))
   }
 
   /// Reads the keys whose rows have a reader. Messages offer them in alphabetical order.

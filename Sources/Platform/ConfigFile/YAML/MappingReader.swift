@@ -108,7 +108,7 @@ final class MappingReader {
       let advice: String? = meant.map { "did you mean \(quoted($0))?" } ?? hint ?? Self.explanation(of: entry)
       subject.diagnostics.error(
         at: entry.key.position,
-        "\(DiagnosticLine.unknownKey) \(quoted(name)) in \(subject.name)",
+        "unknown key \(quoted(name)) in \(subject.name)",
         advice ?? "it takes \(alternatives(offered, "and"))"
       )
     }

@@ -21,7 +21,7 @@ struct Preflight {
     for node in cluster.hosts.keys.sorted() {
       let answer: HostAnswer = try verdict(of: node, on: steps.filter { $0.node == node })
       let dangerous: [String] = hazards[node] ?? []
-      let others: [String] = NewKeys.explaining(answer.lines).filter { !dangerous.contains($0) }
+      let others: [String] = answer.lines.filter { !dangerous.contains($0) }
       var warnings: [String] = answer.isSuccess ? others : []
       var blocking: [String] = answer.isSuccess ? [] : others
       if isForced { warnings += dangerous } else { blocking += dangerous }
@@ -82,11 +82,7 @@ struct Preflight {
     // The operator's own file first: its mistakes are those of the intermediate ones too.
     for step in steps.reversed() {
       guard let file = step.file else { continue }
-      let tooNew: [String] = step.host.daemon.map { NewKeys.refusals(of: file.tree, by: $0) } ?? []
-      let answer: HostAnswer =
-        tooNew.isEmpty
-        ? try host.check(file.bytes(for: step.host), at: step.host.place, withKey: withKey)
-        : HostAnswer(isSuccess: false, lines: tooNew)
+      let answer: HostAnswer = try host.check(file.bytes(for: step.host), at: step.host.place, withKey: withKey)
       let missing: [String] = file.isIntermediate ? [] : try host.missing(try newPaths(for: node))
       guard answer.isSuccess, missing.isEmpty else {
         let lines: [String] = missing.map { "\(printable($0)) does not exist; copy it to this host first" }
