@@ -28,7 +28,7 @@ private func probe(_ command: String) -> String? {
   ("curl -fI -H 'Host: example.org' http://[::1]/", "http: \"http://[::1]/\", method: HEAD, host: example.org"),
   ("nc -z -w 2 127.0.0.1 5432", "tcp: \"127.0.0.1:5432\""),
   ("bash -c '</dev/tcp/127.0.0.1/80'", "tcp: \"127.0.0.1:80\""),
-  ("ping -c 1 -W 1 192.0.2.1", "gateway: 192.0.2.1, by: icmp"),
+  ("ping -c 1 -W 1 192.0.2.1", "gateway: 192.0.2.1, method: icmp"),
   ("test -f /run/ready", "file: { path: /run/ready, must: exist }"),
   ("[ ! -f /etc/keepalived/down ]", "file: { path: /etc/keepalived/down, must: not-exist }"),
   ("[[ -f /etc/keepalived/down ]] && exit 1 || exit 0", "file: { path: /etc/keepalived/down, must: not-exist }"),

@@ -22,12 +22,6 @@ func `a sample becomes what is beside it`(sample: Sample) throws {
   #expect(text == sample.text(of: "report.txt"))
 }
 
-@Test(arguments: Sample.all)
-func `keys are spelt so that a node with release 0.1.0 reads them`(sample: Sample) {
-  let text: String = sample.read().text
-  #expect(!text.contains(/(require|min-weight|max-connections|concurrency):|method: (arp|icmp)/))
-}
-
 @Test(arguments: Sample.all.filter { !$0.read().hasMistakes })
 func `Baton reads what comes out, on every host`(sample: Sample) throws {
   let result = sample.read()

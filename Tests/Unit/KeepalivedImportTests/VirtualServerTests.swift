@@ -60,9 +60,9 @@ private func `a service has those of the addresses that the group moves`(range: 
 
 @Test(arguments: [
   // keepalived serves from quorum + hysteresis on, and until it has less than quorum - hysteresis.
-  ("quorum 5\nhysteresis 2", "quorum: 3\n        hysteresis: 4"), ("quorum 4", "quorum: 4"),
+  ("quorum 5\nhysteresis 2", "min-weight: 3\n        hysteresis: 4"), ("quorum 4", "min-weight: 4"),
   // It lowers what could never be reached.
-  ("quorum 50", "quorum: 9"), ("quorum 9\nhysteresis 3", "quorum: 9"),
+  ("quorum 50", "min-weight: 9"), ("quorum 9\nhysteresis 3", "min-weight: 9"),
 ])
 private func `a quorum is reached and lost at the same weights`(lines: String, expected: String) throws {
   let (text, _) = try read(files(server("192.0.2.10 80", "weight 9\n" + lines)))

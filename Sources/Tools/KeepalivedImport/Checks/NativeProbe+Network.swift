@@ -87,7 +87,7 @@ extension NativeProbe {
       !address.isLinkLocal, !address.isMulticast
     else { return nil }
     return NativeProbe(
-      [Setting("gateway", .text("\(address)")), Setting("by", .text("icmp"))],
+      [Setting("gateway", .text("\(address)")), Setting("method", .text("icmp"))],
       timeout: limits.compactMap(\.self).min()
     )
   }

@@ -127,7 +127,7 @@ struct ServerProbeText {
 
   private mutating func addPing(_ check: ServerCheck) {
     let address = check.address.map { "\($0)" } ?? "server"
-    settings = [Setting("gateway", .text(address)), Setting("by", .text("icmp"))]
+    settings = [Setting("gateway", .text(address)), Setting("method", .text("icmp"))]
   }
 
   /// keepalived takes silence for health unless the file wants an answer. Baton always wants one.

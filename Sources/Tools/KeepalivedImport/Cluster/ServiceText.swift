@@ -163,7 +163,7 @@ struct ServiceText {
       others.append(Setting("forwarding", .text(method.rawValue)))
     }
     if let most = member.mostConnections, most > 0 {
-      others.append(Setting("most-connections", .number(most)))
+      others.append(Setting("max-connections", .number(most)))
       if let resume = member.resumeBelow, (1...most).contains(resume) {
         others.append(Setting("resume-below", .number(resume)))
       }
@@ -187,7 +187,7 @@ struct ServiceText {
     let total = members.reduce(0) { $0 + ($1.weight ?? server.weight) }
     let quorum = min(server.quorum, total)
     let hysteresis = min(server.hysteresis, quorum - 1, total - quorum)
-    if quorum - max(hysteresis, 0) > 1 { add("quorum", .number(quorum - max(hysteresis, 0))) }
+    if quorum - max(hysteresis, 0) > 1 { add("min-weight", .number(quorum - max(hysteresis, 0))) }
     if hysteresis > 0 { add("hysteresis", .number(2 * hysteresis)) }
   }
 

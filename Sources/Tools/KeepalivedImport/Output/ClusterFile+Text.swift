@@ -1,6 +1,4 @@
-// Baton's file as text. It says in a few words where each part comes from, because people go on from there. Keys are
-// spelt as release 0.1.0 knows them (`quorum`, `most-connections`, `by`), so that only `timeout`, `label` and
-// `preferred` keep its nodes from sharing the file.
+// Baton's file as text. It says in a few words where each part comes from, because people go on from there.
 
 import Base
 

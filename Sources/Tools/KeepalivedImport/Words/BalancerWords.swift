@@ -11,7 +11,7 @@ extension KnownWords {
     (.translated("`forwarding`"), ["lb_kind", "lvs_method"]),
     (.translated("`persistence`"), ["persistence_timeout"]),
     (.translated("`persistence-prefix`"), ["persistence_granularity"]),
-    (.translated("`quorum`"), ["quorum"]),
+    (.translated("`min-weight`"), ["quorum"]),
     (.translated("`hysteresis`"), ["hysteresis"]),
     (.dropped("the addresses of the servers say it"), ["ip_family"]),
     (
@@ -50,7 +50,7 @@ extension KnownWords {
 
   private static let memberWords: Table = [
     (.translated("`weight`"), ["weight"]),
-    (.translated("`most-connections`"), ["uthreshold"]),
+    (.translated("`max-connections`"), ["uthreshold"]),
     (.translated("`resume-below`"), ["lthreshold"]),
     (.translated("`on-failure: drain`"), ["inhibit_on_failure"]),
     (.translated("the hooks `server-up` and `server-down`"), ["notify_up", "notify_down"]),

@@ -24,10 +24,10 @@ groups:
       http:
         port: 80
         address: 192.0.2.10
-        quorum: 2
+        min-weight: 2
         hysteresis: 2
         servers:
-          - { address: 10.0.0.11, port: 8080, weight: 2, most-connections: 1000, resume-below: 800 }
+          - { address: 10.0.0.11, port: 8080, weight: 2, max-connections: 1000, resume-below: 800 }
           - "10.0.0.12:8080 weight 2"
           - "10.0.0.13:8080"
         probe:

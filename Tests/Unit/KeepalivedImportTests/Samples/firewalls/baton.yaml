@@ -24,7 +24,7 @@ groups:
       # keepalived ignores its weight in a sync group, so this is only shown. To have it count, remove `on-failure`.
       uplink:
         gateway: 198.51.100.1
-        by: icmp
+        method: icmp
         interval: 5s
         timeout: 1s
         rise: 1

@@ -66,7 +66,7 @@ groups:
               fall: 2
         probe:
           gateway: server
-          by: icmp
+          method: icmp
           interval: 10s
           fast-interval: 1s
           timeout: 5s
