@@ -1,4 +1,4 @@
-// A new setting cannot be left out of its key table, or stay null in the status.
+// A new setting cannot go unnamed in a reload, or stay null in the status.
 
 import Base
 import Foundation
@@ -21,9 +21,9 @@ struct KeyTableTests {
       probes: []
     )
     let cluster = ClusterSettings(cluster: "", interval: .zero, port: 0, nodes: [], here: 0, groups: [])
-    let ofGroup = properties(of: group, missingIn: GroupKeys.table)
-    let ofNode = properties(of: NodeSettings(name: "", addresses: []), missingIn: NodeKeys.table)
-    let ofCluster = properties(of: cluster, missingIn: ClusterKeys.table)
+    let ofGroup = properties(of: group, missingIn: SettingKey.ofGroup)
+    let ofNode = properties(of: NodeSettings(name: "", addresses: []), missingIn: SettingKey.ofNode)
+    let ofCluster = properties(of: cluster, missingIn: SettingKey.ofCluster)
     #expect(ofGroup == ["name", "formerPolicy"])
     #expect(ofNode == ["name"])
     #expect(ofCluster == ["nodes", "here", "groups"])
@@ -47,9 +47,8 @@ struct KeyTableTests {
     #expect(unassigned == ["stopObstacle"])
   }
 
-  private func properties<Source, Whole>(of value: Any, missingIn table: KeyTable<Source, Whole>) -> [String] {
-    let paths: [AnyKeyPath] = table.rows.flatMap { $0.fields }.map { $0.path }
-    let named: [String] = paths.flatMap { $0.debugDescription.components(separatedBy: ".") }
+  private func properties<Whole>(of value: Any, missingIn keys: [SettingKey<Whole>]) -> [String] {
+    let named: [String] = keys.flatMap { $0.path.debugDescription.components(separatedBy: ".") }
     return Mirror(reflecting: value).children.compactMap { $0.label }.filter { !named.contains($0) }
   }
 }

@@ -18,7 +18,7 @@ struct RideThroughCheck {
       {
         diagnostics.error(at: written.position, "`ride-through` in group \(name): \(cause)", Self.removal)
       }
-      if let written = group.values[GroupKey.runHooks], settings(group).runHooks == .whenFinal,
+      if let written = group.runHooks, written.value == .whenFinal,
         let refusal = refusalOfWaitingHooks(in: settings(group))
       {
         let message = "`run-hooks: when-final` in group \(name) \(refusal.cause)"

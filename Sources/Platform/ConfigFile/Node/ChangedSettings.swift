@@ -8,26 +8,31 @@ extension NodeConfiguration {
   /// Phrases such as `changed priority, probes of group web`.
   package func changes(from old: NodeConfiguration) -> [String] {
     let nodes: [String] = differences("node", old.settings.nodes, settings.nodes, name: \.name) { former, node in
-      NodeKeys.table.summary(from: former, to: node)
+      SettingKey.ofNode.summary(from: former, to: node)
     }
     let positions: [Int?] = settings.nodes.map { node in old.settings.nodes.firstIndex { $0.name == node.name } }
-    let groupKeys = GroupKeys.table
+    let groupKeys: [SettingKey<GroupSettings>] = SettingKey.ofGroup
     let groups: [String] = differences("group", old.settings.groups, settings.groups, name: \.name) { former, group in
       var aligned: GroupSettings = former
       aligned.priorities = positions.map { position in position.flatMap { former.priorities[$0] } }
       return groupKeys.summary(from: aligned, to: group)
     }
-    let cluster: [String] = ClusterKeys.table.changed(from: old, to: self).map { "changed \($0)" }
+    let cluster: [String] = SettingKey.ofCluster.changed(from: old, to: self).map { "changed \($0)" }
     return cluster + nodes + groups
   }
 }
 
-extension KeyTable where Whole: Equatable {
-  /// The outermost keys that changed. It is never empty if the two differ, even in a setting without a key.
-  fileprivate func summary(from old: Whole, to new: Whole) -> [String] {
+extension Array {
+  fileprivate func changed<Whole>(from old: Whole, to new: Whole) -> [String] where Element == SettingKey<Whole> {
+    filter { $0.differs(old, new) }.map { $0.name }.uniqued()
+  }
+
+  /// The keys that changed. It is never empty if the two differ, even in a setting without a key.
+  fileprivate func summary<Whole: Equatable>(from old: Whole, to new: Whole) -> [String]
+  where Element == SettingKey<Whole> {
     guard old != new else { return [] }
-    let names: [String] = changed(from: old, to: new).map { name in String(name.prefix { $0 != "." }) }
-    return names.isEmpty ? ["settings"] : names.uniqued()
+    let names: [String] = changed(from: old, to: new)
+    return names.isEmpty ? ["settings"] : names
   }
 }
 

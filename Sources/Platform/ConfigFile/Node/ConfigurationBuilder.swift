@@ -12,8 +12,14 @@ struct ConfigurationBuilder {
   /// Nil if the draft lacks a required key, which has been reported.
   func build() -> NodeConfiguration? {
     guard let cluster = draft.cluster, let keyFile = draft.keyFile else { return nil }
-    var configuration = NodeConfiguration(settings: clusterSettings(named: cluster), keyFile: resolve(keyFile))
-    ClusterKeys.table.fill(&configuration, from: draft)
+    var configuration = NodeConfiguration(
+      settings: clusterSettings(named: cluster),
+      keyFile: resolve(keyFile),
+      realtime: draft.realtime,
+      controlGroup: draft.control.group
+    )
+    configuration.probesAtOnce = draft.probesAtOnce
+    configuration.etcd = draft.arbiter?.etcd
     configuration.places = draft.places
     configuration.speakers = draft.nodes.map(SpeakerCheck(draft: draft, diagnostics: diagnostics).speaker)
     configuration.settings.bgp = configuration.speakers[here]
@@ -34,6 +40,11 @@ struct ConfigurationBuilder {
       here: here,
       groups: draft.groups.map { builder.settings(of: $0).renamingInterfaces(nodes[here].ownName) }
     )
+    settings.timeout = draft.heartbeat.timeout?.value
+    settings.pingsVIP = draft.heartbeat.pingsVIP?.value ?? true
+    settings.startupDelay = draft.startupDelay
+    settings.carrierDelay = draft.carrierDelay
+    settings.isGated = draft.gate
     settings.arbiter = draft.arbiter.map { arbiter in
       ArbiterSettings(prefix: arbiter.prefix(of: cluster), onLoss: draft.arbiterLoss?.value ?? .keep)
     }
@@ -43,7 +54,9 @@ struct ConfigurationBuilder {
 
   private func nodeSettings(_ node: DraftNode) -> NodeSettings {
     var settings = NodeSettings(name: node.name.value, addresses: node.addresses?.map(\.value) ?? [])
-    NodeKeys.table.fill(&settings, from: node)
+    settings.bind = node.bind.map(\.value)
+    settings.interfaces = node.interfaceNames
+    settings.isWitness = node.role?.value == .witness
     return settings
   }
 

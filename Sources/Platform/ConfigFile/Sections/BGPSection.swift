@@ -43,11 +43,11 @@ extension Reader where Value == DraftBGP {
       draft.holdTime = map.optional("hold-time", .holdTime)
       draft.passwordFile = map.optional("password-file", .passwordFile)
       if isShared {
-        draft.outbid = map.located(ClusterKey.outbid, Reader<BGPOutbid>.word)
+        draft.outbid = map.located("outbid", Reader<BGPOutbid>.word)
         map.reject(["router-id"], because: "each node needs its own", "move it to `bgp` in the node, or remove it")
       } else {
         map.reject(
-          [ClusterKey.outbid],
+          ["outbid"],
           because: "it works only if all nodes use it",
           "move it to `bgp` at the top of the file"
         )

@@ -21,9 +21,9 @@ extension Reader where Value == Draft {
         heartbeat: map.optional(ClusterKey.heartbeat, .heartbeat) ?? DraftHeartbeat(),
         startupDelay: map.optional(ClusterKey.startupDelay, .duration(in: .zero ... .seconds(3600))) ?? .zero,
         carrierDelay: map.optional(ClusterKey.carrierDelay, .duration(in: .zero ... .seconds(60))) ?? .zero,
-        safety: map.located(ClusterKey.safety, .safety),
+        safety: map.located("safety", .safety),
         arbiter: map.optional(ClusterKey.arbiter, .arbiter),
-        arbiterLoss: map.located(ClusterKey.onArbiterLoss, .arbiterLoss),
+        arbiterLoss: map.located("on-arbiter-loss", .arbiterLoss),
         realtime: map.optional(ClusterKey.realtime, .bool) ?? false,
         gate: map.optional(ClusterKey.gate, .bool) ?? true,
         control: map.optional(ClusterKey.control, .control) ?? DraftControl(),
@@ -32,7 +32,7 @@ extension Reader where Value == Draft {
         bgp: map.optional(ClusterKey.bgp, .bgp(isShared: true)),
         nodesPosition: map.keyPosition(ClusterKey.nodes) ?? map.position,
         nodes: map.required(ClusterKey.nodes, .nodes, example: "nodes: { alpha: { address: 192.0.2.11 }, … }") ?? [],
-        groups: map.required(ClusterKey.groups, .groups, example: "groups: { web: { … } }") ?? []
+        groups: map.required("groups", .groups, example: "groups: { web: { … } }") ?? []
       )
       draft.enlistAnycastNodes()
       return draft
@@ -141,7 +141,7 @@ extension Reader where Value == DraftNode {
         bind: map.optional(NodeKey.bind, .oneOrMore(of: address, "address", plural: "addresses", count: 1...16)) ?? [],
         interfaces: map.optional(NodeKey.interfaces, .interfaces) ?? [],
         role: map.located(NodeKey.role, .role),
-        bgp: map.optional(NodeKey.bgp, .bgp(isShared: false))
+        bgp: map.optional("bgp", .bgp(isShared: false))
       )
     }
     return Reader { node, subject in settings.read(node, subject) ?? DraftNode(name: name) }
@@ -152,9 +152,9 @@ extension Reader where Value == DraftNode {
     _ map: MappingReader,
     _ address: Reader<Located<IPAddress>>
   ) -> [Located<IPAddress>]? {
-    if map.has(NodeKey.address) {
+    if map.has("address") {
       map.reject([NodeKey.addresses], because: "`address` is there already", "put all of them into `addresses: […]`")
-      let single = map.optional(NodeKey.address, address).map { [$0] }
+      let single = map.optional("address", address).map { [$0] }
       return map.has(NodeKey.addresses) ? nil : single
     }
     let all = Reader<[Located<IPAddress>]>.list(
@@ -164,8 +164,8 @@ extension Reader where Value == DraftNode {
       count: 1...16,
       complete: true
     )
-    let addresses = map.required(NodeKey.addresses, or: [NodeKey.address], all, example: "addresses: [192.0.2.11]")
-    _ = map.optional(NodeKey.address, address)
+    let addresses = map.required(NodeKey.addresses, or: ["address"], all, example: "addresses: [192.0.2.11]")
+    _ = map.optional("address", address)
     return addresses
   }
 }

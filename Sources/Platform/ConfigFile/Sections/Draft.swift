@@ -126,10 +126,9 @@ struct DraftGroup {
   var rideThrough: Located<Duration>?
   var healthPort: Located<UInt16>?
   var provider: DraftProvider?
-  /// The values that the rows of `GroupKeys` have read, by key.
-  var values: [String: Located<SettingWriter<GroupSettings>>]
-
-  var withoutPrefixRoute: Set<VirtualAddress> { Set(prefixRoutes.filter { !$0.value }.keys) }
+  var availabilityTarget: Double?
+  var hooks: [Hook: HookCommand]
+  var runHooks: Located<GroupSettings.RunHooks>?
 }
 
 /// One entry of `priority:`.

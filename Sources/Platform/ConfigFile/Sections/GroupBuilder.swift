@@ -6,7 +6,6 @@ import Settings
 
 struct GroupBuilder {
   let draft: Draft
-  let keys: KeyTable<DraftGroup, GroupSettings> = GroupKeys.table
 
   func settings(of group: DraftGroup) -> GroupSettings {
     var settings = GroupSettings(
@@ -22,8 +21,21 @@ struct GroupBuilder {
     settings.safety = (group.safety ?? draft.safety)?.value ?? draft.defaultSafety
     settings.isSafetyDefault = group.safety == nil && draft.safety == nil
     settings.delivery = group.delivery
-    keys.fill(&settings, from: group)
-    for (_, written) in group.values { written.value(&settings) }
+    settings.untracked = group.untracked
+    settings.withoutPrefixRoute = Set(group.prefixRoutes.filter { !$0.value }.keys)
+    settings.labels = group.labels
+    settings.preferred = group.preferred
+    settings.handoverOnly = Set(group.mode.handoverOnly.map(\.value))
+    settings.rule = group.rule
+    settings.whenAllFail = group.whenAllFail
+    settings.routes = group.routes.map(\.value)
+    settings.rules = group.rules.map(\.value)
+    settings.services = group.services.map(\.specification)
+    settings.vrrp = group.router
+    settings.resetsConnections = group.resetsConnections
+    settings.availabilityTarget = group.availabilityTarget
+    settings.hooks = group.hooks
+    settings.runHooks = group.runHooks?.value ?? .atOnce
     if !settings.supports(.quorum) {
       settings.safety = .available
       settings.isSafetyDefault = true

@@ -5,15 +5,14 @@ import Settings
 
 extension Reader where Value == [DraftGroup] {
   static var groups: Reader {
-    let keys = GroupKeys.table
-    return named("group", count: 1...Int.max, example: "web: { virtual-addresses: [ … ], priority: { … } }") {
-      .group($0, keys)
+    named("group", count: 1...Int.max, example: "web: { virtual-addresses: [ … ], priority: { … } }") {
+      .group($0)
     }
   }
 }
 
 extension Reader where Value == DraftGroup {
-  fileprivate static func group(_ name: Located<String>, _ keys: KeyTable<DraftGroup, GroupSettings>) -> Reader {
+  fileprivate static func group(_ name: Located<String>) -> Reader {
     section("a group's settings", example: "{ virtual-addresses: [192.0.2.10/24 on eth0], priority: { alpha: 200 } }") {
       map in
       let interface = map.optional(GroupKey.interface, .interface)
@@ -43,8 +42,8 @@ extension Reader where Value == DraftGroup {
         rules: map.optional(GroupKey.rules, .rules) ?? [],
         services: map.optional(GroupKey.services, .services(of: addresses?.map(\.address.value) ?? [])) ?? [],
         virtualMAC: map.located(GroupKey.virtualMAC, .virtualMAC),
-        virtualRouter: map.located(GroupKey.virtualRouter, .virtualRouter),
-        isWithoutVirtualRouter: !map.has(GroupKey.virtualRouter),
+        virtualRouter: map.located("virtual-router", .virtualRouter),
+        isWithoutVirtualRouter: !map.has("virtual-router"),
         priorities: mode.isAnycast
           ? map.optional(GroupKey.priority, .priorities)
           : map.required(GroupKey.priority, .priorities, example: "priority: { alpha: 200, beta: 100 }"),
@@ -67,7 +66,9 @@ extension Reader where Value == DraftGroup {
         rideThrough: map.located(GroupKey.rideThrough, .duration(in: .zero ... .seconds(60))),
         healthPort: map.located(GroupKey.healthPort, .healthPort),
         provider: provider,
-        values: keys.read(map)
+        availabilityTarget: map.optional(GroupKey.availabilityTarget, Reader<Double>.percentage),
+        hooks: map.optional(GroupKey.hooks, .hooks) ?? [:],
+        runHooks: map.located(GroupKey.runHooks, .runHooks)
       )
     }
   }
@@ -190,22 +191,22 @@ extension Reader where Value == DraftAddress {
   fileprivate static func virtualAddress(on interface: String?) -> Reader {
     let mapping = Reader.section("a virtual address", example: "192.0.2.10/24 on eth0") { map -> DraftAddress? in
       let own = map.optional(GroupKey.interface, .interface)
-      let isTracked = map.optional(GroupKey.track, .bool) ?? true
-      let hasPrefixRoute = map.optional(GroupKey.prefixRoute, .bool)
-      let isAdvertised: Bool = map.optional(GroupKey.advertise, .bool) ?? true
-      let label: String? = map.optional(GroupKey.label, Reader<String>.scalar("a label", AddressText.label))
-      let isPreferred: Bool = map.optional(GroupKey.preferred, .bool) ?? false
+      let isTracked = map.optional("track", .bool) ?? true
+      let hasPrefixRoute = map.optional("prefix-route", .bool)
+      let isAdvertised: Bool = map.optional("advertise", .bool) ?? true
+      let label: String? = map.optional("label", Reader<String>.scalar("a label", AddressText.label))
+      let isPreferred: Bool = map.optional("preferred", .bool) ?? false
       let text = Reader<Written>.scalar("a virtual address", example: "192.0.2.10/24", Written.init)
       let written = map.required("address", text.located, example: "address: 192.0.2.10/24")
       guard let written else { return nil }
       if written.value.address.family == .v4 {
         map.reject(
-          [GroupKey.preferred],
+          ["preferred"],
           because: "only IPv6 VIPs are deprecated",
           "name the VIP as the `source` of a route"
         )
       } else {
-        map.reject([GroupKey.label], because: "Linux has no labels for IPv6 addresses", "remove `label`")
+        map.reject(["label"], because: "Linux has no labels for IPv6 addresses", "remove `label`")
       }
       if map.has(GroupKey.interface) {
         guard own != nil else { return nil }

@@ -52,8 +52,8 @@ extension Reader where Value == DraftServer {
       let port = map.optional("port", .port)
       let method = map.optional("forwarding", Reader<RealServer.Forwarding>.word)
       let limits = 1...Int(UInt32.max)
-      map.accept("most-connections", for: GroupKey.maxConnections)
-      let most = map.located(GroupKey.maxConnections, .integer(in: limits))
+      map.accept("most-connections", for: "max-connections")
+      let most = map.located("max-connections", .integer(in: limits))
       let resume = map.located("resume-below", .integer(in: limits))
       if defaults.isSorry { map.reject(["weight", "probe"], because: noWeight, "remove it") }
       let weight = defaults.isSorry ? nil : map.optional("weight", .integer(in: 0...Int(UInt16.max)))
@@ -93,7 +93,7 @@ extension Reader where Value == DraftServer {
         "`resume-below` is \(resume.value), more than `max-connections`, \(most.value)",
         "write \(quoted("\(most.value)")) or less"
       )
-    } else if !map.has(GroupKey.maxConnections) {
+    } else if !map.has("max-connections") {
       map.subject.diagnostics.error(
         at: resume.position,
         "`resume-below` has no effect without `max-connections`",

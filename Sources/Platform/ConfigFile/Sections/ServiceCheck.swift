@@ -110,8 +110,8 @@ struct ServiceCheck {
 
   func quorum() -> (Int, hysteresis: Int) {
     let most = Int(UInt16.max) * ServiceDefaults.mostServers
-    map.accept("quorum", for: GroupKey.minWeight)
-    let quorum = map.located(GroupKey.minWeight, .integer(in: 1...most))
+    map.accept("quorum", for: "min-weight")
+    let quorum = map.located("min-weight", .integer(in: 1...most))
     let hysteresis = map.located("hysteresis", .integer(in: 0...most))
     let total = servers.reduce(0) { $0 + Int($1.server.weight) }
     let needed = (quorum?.value ?? 1) + (hysteresis?.value ?? 0)

@@ -56,7 +56,7 @@ extension Reader where Value == DraftService {
         plural: "servers",
         count: 1...ServiceDefaults.mostServers
       )
-      let drafts = map.required(GroupKey.servers, servers, example: "servers: [10.0.0.11, 10.0.0.12]")
+      let drafts = map.required("servers", servers, example: "servers: [10.0.0.11, 10.0.0.12]")
       let probe = map.optional("probe", Reader<ServerProbe> { ServerProbe(service: name.value, node: $0, subject: $1) })
       var sorry = defaults
       sorry.isSorry = true

@@ -74,7 +74,7 @@ extension Reader where Value == DraftVRRP {
         ) ?? [],
         checksum: map.optional("checksum", checksum),
         interface: map.located(GroupKey.interface, .interface),
-        multicastGroup: map.located(GroupKey.multicastGroup, group)
+        multicastGroup: map.located("multicast-group", group)
       )
     }
   }
