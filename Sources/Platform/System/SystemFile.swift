@@ -3,9 +3,9 @@
 import Glibc
 
 /// A file such as /etc/passwd.
-enum SystemFile {
+package enum SystemFile {
   /// The text of a file; throws when it cannot be read.
-  static func text(of path: String) throws(SystemError) -> String {
+  package static func text(of path: String) throws(SystemError) -> String {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw .last("open \(path)") }
     defer { close(descriptor) }

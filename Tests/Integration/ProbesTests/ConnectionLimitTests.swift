@@ -3,6 +3,7 @@
 import Base
 import Glibc
 import Health
+import System
 import Testing
 
 @testable import Probes
@@ -116,13 +117,14 @@ extension ProbeTests {
     @Test(arguments: [
       ("0100007F:18EB", true), ("00000000:18EB", true), ("0200007F:18EB", false), ("0100007F:18EC", false),
       ("00000000000000000000000000000000:18EB", true), ("0000000000000000FFFF00000100007F:18EB", true),
-      ("00000000000000000000000001000000:18EB", false), ("local_address", false),
+      ("00000000000000000000000001000000:18EB", false),
     ])
     func `only a socket that serves the target identifies it`(local: String, serves: Bool) throws {
       let row = "   0: \(local) 00000000:0000 0A 00000000:00000000 00:00000000 00000000   101        0 63419 1"
+      let socket = try #require(TCPTable.Row(ArraySlice(row.utf8)))
       let target = try endpoint(6379)
-      let expected: Substring? = serves ? "63419" : nil
-      #expect(ListenerIdentity.inode(in: row, serving: target.address, port: target.port) == expected)
+      #expect(socket.inode == 63419)
+      #expect(ListenerIdentity.serves(socket, target) == serves)
     }
   }
 }

@@ -39,14 +39,17 @@ import Testing
   }
 
   @Test func `a session is found among the kernel's sockets`() throws {
-    let session = try #require(LoginSession(variable: "192.0.2.1 40000 192.0.2.10 22"))
+    func queue(_ columns: String, of variable: String = "192.0.2.1 40000 192.0.2.10 22") throws -> Int? {
+      let row = try #require(TCPTable.Row(ArraySlice(" 3: \(columns) 02:000A3F21 00000000  0  0 63419 2".utf8)))
+      return try #require(LoginSession(variable: variable)).unacknowledged(in: row)
+    }
     let mapped = "0000000000000000FFFF0000"
-    #expect(session.unacknowledged(in: " 3: 0A0200C0:0016 010200C0:9C40 01 0000002C:00000000") == 44)
-    #expect(session.unacknowledged(in: " 3: \(mapped)0A0200C0:0016 \(mapped)010200C0:9C40 01 00000000:00000001") == 0)
-    #expect(session.unacknowledged(in: " 3: 0A0200C0:0016 010200C0:9C41 01 0000002C:00000000") == nil)
-    #expect(session.unacknowledged(in: " 3: 0A0200C0:0016 010200C0:9C40 06 00000000:00000000") == nil)
-    let line = "0: 000080FE000000000000000002000000:0016 000080FE000000000000000001000000:0001 01 00000001:00000000"
-    #expect(LoginSession(variable: "fe80::1%eth0 1 fe80::2%eth0 22")?.unacknowledged(in: line) == 1)
+    #expect(try queue("0A0200C0:0016 010200C0:9C40 01 0000002C:00000000") == 44)
+    #expect(try queue("\(mapped)0A0200C0:0016 \(mapped)010200C0:9C40 01 00000000:00000001") == 0)
+    #expect(try queue("0A0200C0:0016 010200C0:9C41 01 0000002C:00000000") == nil)
+    #expect(try queue("0A0200C0:0016 010200C0:9C40 06 00000000:00000000") == nil)
+    let line = "000080FE000000000000000002000000:0016 000080FE000000000000000001000000:0001 01 00000001:00000000"
+    #expect(try queue(line, of: "fe80::1%eth0 1 fe80::2%eth0 22") == 1)
     #expect(LoginSession(variable: "UNKNOWN 65535 UNKNOWN 65535") == nil)
   }
 

@@ -6,11 +6,12 @@ import System
 
 /// The operator's TCP connection to this host's sshd.
 package struct LoginSession: Sendable {
+  private let server: Endpoint
+  private let client: Endpoint
+
   /// The address of this host at which the operator has logged in.
-  package let address: IPAddress
-  package let clientAddress: IPAddress
-  /// The local and the remote end, as /proc/net/tcp writes them.
-  private let ends: [String]
+  package var address: IPAddress { server.address }
+  package var clientAddress: IPAddress { client.address }
 
   /// Nil outside ssh, and if the variable has outlived its connection, as under tmux.
   package static var current: LoginSession? {
@@ -23,8 +24,8 @@ package struct LoginSession: Sendable {
     guard words.count == 4, let client = IPAddress(words[0])?.unmapped, let clientPort = UInt16(words[1]),
       let server = IPAddress(words[2])?.unmapped, let serverPort = UInt16(words[3])
     else { return nil }
-    clientAddress = client
-    (address, ends) = (server, [Self.end(server, serverPort), Self.end(client, clientPort)])
+    self.server = Endpoint(address: server, port: serverPort)
+    self.client = Endpoint(address: client, port: clientPort)
   }
 
   /// Whether the operator's machine acknowledges what has been printed. A closed connection counts as such: a command
@@ -42,36 +43,19 @@ package struct LoginSession: Sendable {
   }
 
   private var unacknowledged: Int? {
-    for path in ["/proc/net/tcp", "/proc/net/tcp6"] {
-      // A busy server has too many lines to keep in memory.
-      guard let table = fopen(path, "re") else { continue }
-      defer { fclose(table) }
-      var line = [CChar](repeating: 0, count: 512)
-      while fgets(&line, Int32(line.count), table) != nil {
-        guard strstr(line, ends[1]) != nil else { continue }
-        let text = String(decoding: line.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
-        if let count = unacknowledged(in: text) { return count }
+    var count: Int?
+    for family in [IPAddress.Family.v4, .v6] where count == nil {
+      try? TCPTable.scan(family) { row in
+        count = unacknowledged(in: row)
+        return count == nil
       }
     }
-    return nil
+    return count
   }
 
-  /// The length of the send queue, if the line is that of this connection and it is established.
-  func unacknowledged(in line: String) -> Int? {
-    let fields: [Substring] = line.split(separator: " ")
-    // An IPv6 socket shows an IPv4 address with a prefix.
-    guard fields.count > 4, fields[1].hasSuffix(ends[0]), fields[2].hasSuffix(ends[1]), fields[3] == "01" else {
-      return nil
-    }
-    return Int(fields[4].prefix { $0 != ":" }, radix: 16)
-  }
-
-  private static func end(_ address: IPAddress, _ port: UInt16) -> String {
-    let hex = { (number: UInt32) -> Substring in ("0000000" + String(number, radix: 16, uppercase: true)).suffix(8) }
-    let words: [Substring] = stride(from: address.width - 32, through: 0, by: -32).map {
-      hex(UInt32(truncatingIfNeeded: address.number >> $0).bigEndian)
-    }
-    return "\(words.joined(separator: "")):\(hex(UInt32(port)).suffix(4))"
+  /// The length of the send queue, if the row is that of this connection and it is established.
+  func unacknowledged(in row: TCPTable.Row) -> Int? {
+    row.isEstablished && row.local == server && row.remote == client ? row.sendQueue : nil
   }
 
   /// sudo and su remove the variable, so the nearest ancestor's counts.

@@ -66,19 +66,20 @@ struct LocalService: Hashable, Sendable {
     return String(decoding: status, as: UTF8.self).split(separator: "\n").contains { $0.hasPrefix("State:\tT") }
   }
 
-  /// The TCP sockets on other local ports than these (proc_net(5)); nil when they cannot be listed.
+  /// The TCP sockets on other local ports than these; nil when they cannot be listed.
   private static func connections(besides ports: Set<UInt16>) -> Set<UInt32>? {
-    let tables: [String?] = ["tcp", "tcp6"].map(ServiceTrial.table)
-    guard tables[0] != nil else { return nil }
-    let rows = tables.compactMap(\.self).flatMap { $0.split(separator: "\n") }
-    return Set(
-      rows.compactMap { row -> UInt32? in
-        let fields: [Substring] = row.split(separator: " ")
-        guard fields.count > 9, let port = UInt16(fields[1].suffix(4), radix: 16), !ports.contains(port) else {
-          return nil
+    var sockets: Set<UInt32> = []
+    for family in [IPAddress.Family.v4, .v6] {
+      do throws(Errno) {
+        try TCPTable.scan(family) { row in
+          if !ports.contains(row.local.port), let socket = UInt32(exactly: row.inode) { sockets.insert(socket) }
+          return true
         }
-        return UInt32(fields[9])
+      } catch {
+        // A kernel without IPv6 has no table for it.
+        if family == .v4 { return nil }
       }
-    )
+    }
+    return sockets
   }
 }

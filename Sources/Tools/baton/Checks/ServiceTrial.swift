@@ -56,7 +56,7 @@ struct ServiceTrial {
   }
 
   /// A file of /proc/net, for the calling thread's network namespace.
-  static func table(_ name: String) -> String? {
+  private static func table(_ name: String) -> String? {
     (try? FileContent(path: "/proc/thread-self/net/\(name)", limit: 16 << 20)).map {
       String(decoding: $0.bytes, as: UTF8.self)
     }
