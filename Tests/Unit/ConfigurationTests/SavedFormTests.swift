@@ -86,9 +86,6 @@ struct SavedFormTests {
     ("preempt: false", "routes: [10.1.0.0/16 via 192.0.2.001]", "write `192.0.2.1` if it is decimal"),
     ("127.0.0.1:5432", "127.0.0.1:080", "the port `080` has leading zeros"),
     ("127.0.0.1:5432", "5432", "write, for example, `127.0.0.1:5432`"),
-    ("cluster: web", "```yaml\ncluster: web", "a Markdown code fence"),
-    ("weight: -120 }", "weight: -120 }\n```", "a Markdown code fence"),
-    ("cluster: web", "{\\rtf1\\ansi cluster: web", "rich text (RTF)"),
   ])
   func `a slip is named`(old: String, new: String, cause: String) {
     let said: [String] = complaints(about: goodFile(replacing: old, by: new))

@@ -60,7 +60,7 @@ private let badSyntax: [BadFile] = [
     "control: { group: adm }",
     "control: @adm",
     """
-    5:10: error: this character cannot begin a value; put quotes around the text
+    5:10: error: this character cannot begin a value; remove it, or put quotes around the text
     """
   ),
   BadFile(

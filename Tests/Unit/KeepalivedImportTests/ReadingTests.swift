@@ -134,7 +134,7 @@ func `encodings, line ends and the bytes of comments change nothing`(bytes: [UIn
   ("\u{a0}\u{a0}nopreempt\n\u{a0}\u{a0}advert_int 2", "no-break space"), ("advert_int\u{3000}2", "full-width space"),
   ("no\u{200b}preempt", "zero-width"), ("notify “/bin/tell all”", "curly quote"), ("nopreempt ＃ remark", "full-width"),
   ("advert_int 0,5", "decimal point"), ("advert_int 2;", "semicolon"), ("advert_int ２", "full-width"),
-  ("virtual_ipaddress { 192.0.2.011/24 }", "leading zeros"), ("notify /bin/\u{fffd}", "UTF-8"), ("a\0b\0", "UTF-16"),
+  ("virtual_ipaddress { 192.0.2.011/24 }", "leading zeros"), ("notify /bin/\u{fffd}", "UTF-8"), ("a\0b\0", "NUL"),
 ])
 func `one message names what an editor has left in a line`(line: String, cause: String) {
   #expect(read(instance(line)).said(.mistake).map { $0.hasPrefix("8: ") && $0.contains(cause) } == [true])

@@ -9,12 +9,6 @@ package enum ConfigurationText {
   /// The largest file that is read, in bytes. 10,000 groups with probes and comments take about 5 MiB.
   package static let maximumSize = 16 << 20
 
-  /// What TextEdit, WordPad, Word and a browser's "Save page" write.
-  private static let otherFormats: [(signature: String, name: String)] = [
-    ("{\\rtf", "rich text (RTF)"), ("PK\u{3}\u{4}", "a ZIP archive or a Word document"),
-    ("<!DOCTYPE", "a web page"), ("<!doctype", "a web page"), ("<html", "a web page"),
-  ]
-
   /// The bytes of a file.
   ///
   /// - Throws: Why it could not be read.
@@ -31,10 +25,6 @@ package enum ConfigurationText {
     guard bytes.count <= maximumSize else {
       let message: String = "larger than \(maximumSize >> 20) MiB, which no configuration needs"
       diagnostics.error(at: .wholeFile, message, "is it the right file?")
-      return nil
-    }
-    if let format = otherFormats.first(where: { bytes.starts(with: $0.signature.utf8) }) {
-      diagnostics.error(at: .wholeFile, "the file is \(format.name), not plain text", "save it as plain text in UTF-8")
       return nil
     }
     let decoded = DecodedText(bytes)

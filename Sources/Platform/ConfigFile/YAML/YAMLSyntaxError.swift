@@ -67,8 +67,6 @@ struct YAMLSyntaxError: Error {
           message: "a tab is used for indentation; YAML indents with spaces",
           suggestion: "replace it by two spaces"
         )
-      } else if Self.isCodeFence(line: position.line, of: input) {
-        self.init(position: position, message: "this line is a Markdown code fence, not YAML", suggestion: "remove it")
       } else {
         self = Self.translate(problem, context, position, start)
       }
@@ -109,7 +107,7 @@ struct YAMLSyntaxError: Error {
       case "found unexpected end of stream":
         ("the file ends inside the text that begins in line \(start.line)", "close its quote")
       case "found character that cannot start any token":
-        ("this character cannot begin a value", "put quotes around the text")
+        ("this character cannot begin a value", "remove it, or put quotes around the text")
       case "block sequence entries are not allowed in this context":
         ("a list item cannot stand here", "begin the list in a line of its own, or write `[a, b]`")
       case "found unknown escape character":
@@ -118,11 +116,6 @@ struct YAMLSyntaxError: Error {
         ("not valid YAML: \(context.isEmpty ? "" : context + ", ")\(problem)", nil)
       }
     return YAMLSyntaxError(position: position, message: message, suggestion: suggestion)
-  }
-
-  private static func isCodeFence(line: Int, of input: UnsafeBufferPointer<UInt8>) -> Bool {
-    let lines = input.split(separator: UInt8(ascii: "\n"), maxSplits: line, omittingEmptySubsequences: false)
-    return lines.dropFirst(line - 1).first?.starts(with: "```".utf8) ?? false
   }
 
   /// The first tab in the indentation of a line, if there is one.

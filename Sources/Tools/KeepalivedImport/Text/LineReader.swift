@@ -41,7 +41,6 @@ struct LineReader {
       openFiles.removeLast()
     }
     let top = FileLine(file: file.path, line: 1)
-    if file.text.hasPrefix("{\\rtf") { return stop(top, "this file was saved as rich text", "save it as plain text") }
     guard spend(file.text.utf8.count, top) else { return }
     var named: Set<Unicode.Scalar> = []
     var number: Int = 0
@@ -63,7 +62,7 @@ struct LineReader {
     var line: Comment.Rest = line
     guard !hasStopped, !line.text.isEmpty, fits(line.text, place) else { return "" }
     if line.text.utf8.contains(0) {
-      stop(place, "this line has NUL bytes, so the file is binary or mixes UTF-16 with UTF-8", "save it as UTF-8")
+      stop(place, "this line has NUL bytes", "save the file as plain text in UTF-8")
     } else if Typing.isOfTemplate(line.text) {
       let text: String = "this is a template, from which something else makes the files of the hosts"
       stop(place, text, "import those files, such as `/etc/keepalived/keepalived.conf` of each host")
