@@ -246,7 +246,7 @@ let package = Package(
         "Agent", "Balancing", "Base", "baton", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Guardian",
         "Heartbeats", "Journal", "Outages", "Probes", "StatusServer", "System", "Wire",
       ],
-      exclude: ["Inputs", "Releases", "keep-release"]
+      exclude: ["Inputs", "Names", "Releases", "keep-release"]
     ),
     unit.tests(
       "ConfigurationTests",

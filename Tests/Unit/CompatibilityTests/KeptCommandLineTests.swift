@@ -1,4 +1,4 @@
-// Commands, flags and exit statuses of earlier releases, asked of the programs themselves.
+// The released commands, flags and exit statuses, asked of the programs themselves.
 
 import Control
 import Foundation
@@ -30,25 +30,27 @@ struct KeptCommandLineTests {
     }
   }
 
-  @Test(arguments: Release.all) func `commands and flags`(release: Release) throws {
+  @Test func `commands and flags`() throws {
     let coded = try ["baton", "baton-web"].flatMap { program in
       let text = try run("\(program) --experimental-dump-help").output
       struct Help: Decodable { let command: Description }
       return try JSONDecoder().decode(Help.self, from: Data(text.utf8)).command.lines
     }
-    try release.expect("commands", among: coded)
+    try ReleasedNames.expect("commands", among: coded)
     // batond reads its arguments by hand. No flag alone makes it begin.
     let refusal = "unknown argument"
     #expect(try run("batond --nobody-knows-this").output.contains(refusal))
-    try release.expect("flags") { try $0.hasPrefix("batond ") ? !run($0).output.contains(refusal) : coded.contains($0) }
+    try ReleasedNames.expect("flags") {
+      try $0.hasPrefix("batond ") ? !run($0).output.contains(refusal) : coded.contains($0)
+    }
   }
 
-  @Test(arguments: Release.all) func `each exit status has the cause that it had`(release: Release) throws {
+  @Test func `each exit status has the cause that it had`() throws {
     try inScratchDirectory { directory in
       let files = [
         "wrong.yaml": "nobody-knows-this-key: 1\n",
         "web.yaml": "tls: { certificate: missing.crt, key: missing.key }\n",
-        "key": try release.text("key"),
+        "key": try #require(Release.all.last).text("key"),
         "witness.yaml": """
         cluster: web
         node: c
@@ -80,7 +82,7 @@ struct KeptCommandLineTests {
         "baton 4": .permissionDenied(path: "control.sock", group: nil),
         "baton 6": .timeout(path: "control.sock", after: .seconds(1)),
       ]
-      try release.expect("exit-statuses") { line in
+      try ReleasedNames.expect("exit-statuses") { line in
         let status =
           try causes[line].map { try run($0, in: directory).status } ?? errors[line].map { Exit.code(for: $0).rawValue }
         return status.map { line.hasSuffix(" \($0)") } ?? false

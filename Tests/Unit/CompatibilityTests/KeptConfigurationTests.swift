@@ -74,17 +74,19 @@ struct KeptConfigurationTests {
   }
 
   /// An unknown key is a mistake, so a key in a file that is read is one that the code has.
-  @Test(arguments: Release.all) func `each key is in a file that is read`(release: Release) throws {
+  @Test func `each key is in a file that is read`() throws {
     var used: Set<[String]> = []
-    for row in try release.lines("fingerprints.txt").map({ $0.split(separator: " ").map(String.init) }) {
-      _ = try release.configuration(row[0], node: row[1])
-      let bytes = Array(try release.text("configurations/\(row[0])").utf8)
-      let root = ConfigurationText.root(of: bytes, DiagnosticCollector(file: row[0]))
-      used.formUnion(keys(in: try #require(root)))
+    for release in Release.all {
+      for row in try release.lines("fingerprints.txt").map({ $0.split(separator: " ").map(String.init) }) {
+        _ = try release.configuration(row[0], node: row[1])
+        let bytes = Array(try release.text("configurations/\(row[0])").utf8)
+        let root = ConfigurationText.root(of: bytes, DiagnosticCollector(file: row[0]))
+        used.formUnion(keys(in: try #require(root)))
+      }
     }
     // The manual lists the keys of a node's own `bgp` under the cluster's, although some are allowed only in a node.
     used.formUnion(used.filter { $0.first == "nodes" && $0.dropFirst(2).first == "bgp" }.map { Array($0.dropFirst(2)) })
-    try release.expect("configuration-keys") { key in
+    try ReleasedNames.expect("configuration-keys") { key in
       // Words in capitals stand for any name.
       let wanted = key.split(separator: ".").map(String.init)
       return used.contains { $0.elementsEqual(wanted) { $0 == $1 || $1.allSatisfy(\.isUppercase) } }

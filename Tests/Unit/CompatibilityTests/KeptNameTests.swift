@@ -1,4 +1,4 @@
-// The names that scripts, hooks, dashboards and load balancers of earlier releases depend on.
+// The names that scripts, hooks, dashboards and load balancers depend on.
 
 import Control
 import Foundation
@@ -16,7 +16,7 @@ struct KeptNameTests {
     "failure": Failure.self, "hook": HookMessage.self, "reload": ReloadReport.self,
   ]
 
-  @Test(arguments: Release.all) func `keys of JSON, with their types`(release: Release) throws {
+  @Test func `keys of JSON, with their types`() throws {
     var coded: [String] = []
     for (name, report) in Self.reports {
       for row in try Interview.keys(of: report) {
@@ -26,10 +26,10 @@ struct KeptNameTests {
         coded += key.indices.filter { key[$0] == "." }.map { "\(key[..<$0]) object" }
       }
     }
-    try release.expect("json-keys", among: coded)
+    try ReleasedNames.expect("json-keys", among: coded)
   }
 
-  @Test(arguments: Release.all) func `requests of the control socket, with their keys`(release: Release) throws {
+  @Test func `requests of the control socket, with their keys`() throws {
     let filter = EventFilter(group: "web", kinds: [.peer], node: "beta", from: .now, until: .now)
     let earlier = EventFilter(before: EventPosition(time: .now, sequence: 1))
     let commands: [Command] = [
@@ -45,25 +45,25 @@ struct KeptNameTests {
       let keys = try JSONDecoder().decode([String: JSON].self, from: Data(try Request(command).encoded())).keys
       return [command.name] + keys.map { "\(command.name) \($0)" }
     }
-    try release.expect("requests", among: coded)
+    try ReleasedNames.expect("requests", among: coded)
   }
 
-  @Test(arguments: Release.all) func `kinds of events, with their fields`(release: Release) throws {
+  @Test func `kinds of events, with their fields`() throws {
     let coded: [String] = sampleRecords.flatMap { record in
       [record.kind.rawValue] + record.fields.keys.map { "\(record.kind) \($0)" }
     }
-    try release.expect("events", among: coded)
+    try ReleasedNames.expect("events", among: coded)
   }
 
-  @Test(arguments: Release.all) func `metrics, with their types and labels`(release: Release) throws {
+  @Test func `metrics, with their types and labels`() throws {
     let coded: [String] = Metrics.all.flatMap { metric in
       let name = "\(metric.name) \(metric.kind.rawValue)"
       return [name] + metric.labels.map { "\(name) \($0)" }
     }
-    try release.expect("metrics", among: coded + ["\(Metrics.up.name) \(Metrics.up.kind.rawValue)"])
+    try ReleasedNames.expect("metrics", among: coded + ["\(Metrics.up.name) \(Metrics.up.kind.rawValue)"])
   }
 
-  @Test(arguments: Release.all) func `variables of hooks`(release: Release) throws {
+  @Test func `variables of hooks`() throws {
     var message = HookMessage(
       hook: "server-up",
       time: .now,
@@ -77,10 +77,10 @@ struct KeptNameTests {
       addresses: []
     )
     (message.service, message.server) = ("http", "10.0.0.11:80")
-    try release.expect("hook-variables", among: Array(message.environment.keys))
+    try ReleasedNames.expect("hook-variables", among: Array(message.environment.keys))
   }
 
-  @Test(arguments: Release.all) func `routes of baton-web`(release: Release) throws {
-    try release.expect("http-routes") { HTTPRoute(path: $0.replacing("{name}", with: "web")) != nil }
+  @Test func `routes of baton-web`() throws {
+    try ReleasedNames.expect("http-routes") { HTTPRoute(path: $0.replacing("{name}", with: "web")) != nil }
   }
 }

@@ -1,5 +1,5 @@
-// What earlier releases wrote and promised: a folder for each in Releases, made by `keep-release` with the release's own
-// programs. The folders never change. When a test of this target fails, it is the code that has to.
+// What the releases wrote: a folder for each in Releases, made by `keep-release` with the release's own programs. When
+// a test of this target fails, it is the code that has to change.
 
 import Foundation
 import Testing
@@ -35,22 +35,6 @@ struct Release: Sendable, CustomTestStringConvertible {
     let files = try FileManager.default.contentsOfDirectory(atPath: path(name)).sorted()
     try #require(!files.isEmpty, "\(name) is empty")
     return files
-  }
-
-  /// Fails with each line of a list that is not among those of the code.
-  func expect(_ list: String, among coded: [String], sourceLocation: SourceLocation = #_sourceLocation) throws {
-    let present = Set(coded)
-    try expect(list, sourceLocation: sourceLocation) { present.contains($0) }
-  }
-
-  /// Fails with each line of a list that the code no longer has.
-  func expect(
-    _ list: String,
-    sourceLocation: SourceLocation = #_sourceLocation,
-    isPresent: (String) throws -> Bool
-  ) throws {
-    let gone = try lines("names/\(list).txt").filter { try !isPresent($0) }
-    #expect(gone == [], "\(list) of \(version) are gone", sourceLocation: sourceLocation)
   }
 }
 
