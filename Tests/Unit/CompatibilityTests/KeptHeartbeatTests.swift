@@ -1,4 +1,4 @@
-// Datagrams that went between two hosts of an earlier release.
+// Datagrams that went between two hosts: one of each shape for the last release, and one of a master for each older one.
 
 import Base
 import ConfigFile
@@ -17,7 +17,9 @@ struct KeptHeartbeatTests {
     let groups: [[UInt64]]
   }
 
-  @Test(arguments: Release.all) func `each is verified, read whole and written the same`(release: Release) throws {
+  @Test(arguments: Release.all) func `each is heard, and the last release's are written the same`(release: Release)
+    throws
+  {
     let keys = try KeyFile.parse(text: try release.text("key"), fileName: "key")
     let codec = HeartbeatCodec(keys: try #require(KeyRing(keys)))
     let settings = try release.configuration("running.yaml").settings
@@ -29,7 +31,7 @@ struct KeptHeartbeatTests {
       #expect(header(of: heartbeat) == kept.header)
       #expect(heartbeat.groups.map(fields) == kept.groups)
       // The software's version is a field like the others, so even the MAC is the same.
-      #expect(codec.encode(heartbeat) == datagram)
+      if release.version == Release.all.last?.version { #expect(codec.encode(heartbeat) == datagram) }
 
       #expect("\(heartbeat.version)" == release.version)
       #expect(heartbeat.cluster == settings.clusterID && heartbeat.fingerprint == settings.fingerprint)

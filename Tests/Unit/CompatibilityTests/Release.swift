@@ -10,7 +10,9 @@ struct Release: Sendable, CustomTestStringConvertible {
 
   private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().path + "/Releases"
 
-  static let all = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted().map(Release.init)
+  /// The oldest first.
+  static let all = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? [])
+    .sorted { $0.compare($1, options: .numeric) == .orderedAscending }.map(Release.init)
 
   /// The releases that have what came with a version.
   static func since(_ version: String) -> [Release] { all.filter { $0.isAtLeast(version) } }
@@ -39,12 +41,12 @@ struct Release: Sendable, CustomTestStringConvertible {
 }
 
 /// Without a folder, the other tests would pass by having nothing to do.
-@Test func `each release of the upgrade test is kept`() throws {
+@Test func `each pinned release is kept`() throws {
   let list = URL(fileURLWithPath: #filePath + "/../../../../etc/packaging/previous-release").standardized
   let lines = try String(contentsOf: list, encoding: .utf8).split(separator: "\n").filter { !$0.hasPrefix("#") }
   let versions = Set(lines.map { String($0.prefix { $0 != " " }) })
   #expect(versions == Set(Release.all.map(\.version)))
-  #expect(versions.isSuperset(of: ["0.1.0", "0.2.0", "0.3.0", "0.4.0"]))
+  #expect(versions.isSuperset(of: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]))
 }
 
 /// Does something in a directory that is removed afterwards.

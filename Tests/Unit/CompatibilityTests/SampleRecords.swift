@@ -38,6 +38,7 @@ private let events: [Event] = [
   .masterSeen(group: "web", node: "beta", term: 1),
   .vacant(group: "web", for: .seconds(1)),
   .heartbeatsBlocked(group: "web", node: "beta"),
+  .unknownHolder(group: "web", .zero),
   .vipUnanswered(group: "web", node: "beta", for: .seconds(2)),
   .termRefused(group: "web", node: "beta", term: .max),
   .addressClaimed(group: "web", AddressConflict(address: address, owner: "02:00:00:00:00:01"), yields: true),
@@ -101,16 +102,17 @@ private let hostEvents: [HostEvent] =
     .provider(group: "web", .moved(isRepair: false, after: .seconds(1))),
     .provider(group: "web", .misplaced(.nowhere)),
     .provider(group: "web", .failed(ProviderFailure(.move, .denied, "bad token"))),
-    .outage(outage, by: "alpha", at: moment),
+    .outage(outage(isUncertain: false), by: "alpha", at: moment),
+    .outage(outage(isUncertain: true), by: "alpha", at: moment),
+    .groupRenamed("web", from: "shop"),
   ] + routingEvents
 
 private let moment = Instant(nanoseconds: 0)
-private let outage = MeasuredOutage(
-  groups: ["web"],
-  from: moment,
-  until: moment,
-  cause: OutageCause(.people, isPlanned: true, "handed over")
-)
+
+private func outage(isUncertain: Bool) -> MeasuredOutage {
+  let cause = OutageCause(.people, isPlanned: true, "handed over")
+  return MeasuredOutage(groups: ["web"], from: moment, until: moment, cause: cause, isUncertain: isUncertain)
+}
 
 private let routingEvents: [HostEvent] =
   RoutingEntry("rule from 192.0.2.10 table 100").map { [.routing(.refused($0, Errno(code: 101)))] } ?? []
