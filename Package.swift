@@ -283,11 +283,7 @@ let package = Package(
     unit.tests("ProtocolsTests", ["Protocols"]),
     unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
     unit.tests("RehearsalTests", ["Base", "ConfigFile", "Control", "Rehearsal", "Rollout", "Settings", "System"]),
-    unit.tests(
-      "RolloutTests",
-      ["Base", "ConfigFile", "Control", "Rollout", "Settings", "System"],
-      exclude: ["Statuses"]
-    ),
+    unit.tests("RolloutTests", ["Base", "ConfigFile", "Control", "Rollout", "Settings", "System"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(

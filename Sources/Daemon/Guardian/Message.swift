@@ -153,7 +153,7 @@ package enum Message: Hashable, Sendable {
   /// The most routes and rules in one message; each takes less than 300 bytes.
   private static let routingAtOnce = 128
 
-  /// The messages of a plan: routes and rules first, of which a guardian of an older release knows nothing.
+  /// The messages of a plan: routes and rules first, because the last part of the addresses completes the plan.
   package static func all(of plan: CleanupPlan) -> [Message] {
     let routing = stride(from: 0, to: plan.routing.count, by: routingAtOnce).map { offset in
       Message.routing(Array(plan.routing[offset...].prefix(routingAtOnce)))

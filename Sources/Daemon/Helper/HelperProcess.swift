@@ -127,8 +127,8 @@ package final class HelperProcess: Sendable {
     }
   }
 
-  /// Ends once the lifeline has hung up and the last connection is closed. The connections still count: their programs
-  /// have to be killed first, and after a downgrade, agent and guardian of release 0.1.0 do not hand the lifeline on.
+  /// Ends once the lifeline has hung up and the last connection is closed. The connections still count, because their
+  /// programs have to be killed first.
   private func follow(_ lifeline: Int32) {
     let watch: @Sendable () -> Void = { [self] in
       var look = pollfd(fd: lifeline, events: 0, revents: 0)

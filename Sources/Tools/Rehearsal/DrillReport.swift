@@ -93,7 +93,7 @@ package struct DrillReport: Encodable, Sendable {
   @Nullable var failure: Failure? = nil
   /// The changes that the drill has left behind.
   var leftovers: [String] = []
-  /// Lasting effects and limits of the measurement, which do not fail the drill.
+  /// Always empty. Scripts may read the key.
   var notes: [String] = []
 }
 

@@ -1,3 +1,5 @@
+import Control
+
 /// Why a run has ended before its goal.
 package struct RolloutError: Error, Hashable, Sendable {
   package enum Kind: Sendable {
@@ -17,6 +19,10 @@ package struct RolloutError: Error, Hashable, Sendable {
 
   package init(_ kind: Kind, _ message: String, details: [String] = [], hint: String? = nil) {
     (self.kind, self.message, self.details, self.hint) = (kind, message, details, hint)
+  }
+
+  init(_ release: UnsupportedRelease) {
+    self.init(.failed, printable(release.problem), hint: printable(release.remedy))
   }
 
   /// One error for the obstacles of several hosts; nil for none.

@@ -19,8 +19,7 @@ final class ActionForwarder: Sendable {
   func answer(_ action: Action, _ head: HTTPRequest, seeing view: AgentView) async throws(Refusal) -> Response {
     let status: StatusReport
     do throws(ControlError) { status = try view.current() } catch { throw Refusal(error) }
-    // A daemon of 0.1.0 skips the token, and would obey a baton-web that runs as root.
-    guard status.actions == true else { throw Refusal(.forbidden, .actionsAreOff) }
+    guard status.actions else { throw Refusal(.forbidden, .actionsAreOff) }
     let request = try ActionRequest(action, head)
     defer { running.subtract(1, ordering: .relaxed) }
     guard running.add(1, ordering: .relaxed).newValue <= Self.mostAtOnce else {

@@ -154,8 +154,7 @@ final class AgentWatch: Sendable {
     return serviceRecords.withLock { records in
       // Another agent may have begun meanwhile.
       guard records.first == first else { return false }
-      // 0.1.0 knows no pages, and answers with the latest records.
-      records = (earlier.prefix { $0 != first } + records).suffix(limit)
+      records = (earlier + records).suffix(limit)
       hasEarlierRecords.withLock { $0 = true }
       return true
     }

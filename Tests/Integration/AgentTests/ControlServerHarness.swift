@@ -103,7 +103,16 @@ extension StatusReport {
       intervalMilliseconds: 100,
       realtime: false,
       maintenance: MaintenanceReport(on: false),
-      lease: nil,
+      timeout: TimeoutReport(.milliseconds(175), shortest: .milliseconds(175)),
+      lease: LeaseReport(
+        remainingMilliseconds: nil,
+        gate: .on,
+        gateProblem: nil,
+        addressLifetimeSeconds: 30,
+        guardian: 1,
+        agent: 2,
+        timesLate: 0
+      ),
       nodes: [],
       groups: [],
       rejectedDatagrams: [:]

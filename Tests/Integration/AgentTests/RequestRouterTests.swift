@@ -49,7 +49,7 @@ struct RequestRouterTests {
       return
     }
     #expect(report.transitions.map(\.group) == ["web"])
-    #expect(report.headline == report.group.obstacles?.first?.cause)
+    #expect(report.headline == report.group.obstacles.first?.cause)
   }
 
   @Test func `the numbers count what the journal was told, for groups that are configured`() throws {

@@ -212,7 +212,6 @@ struct MessageTests {
       }
     }
     #expect(whole == [plan, plan])
-    // An older guardian knows these alone.
     let parts = Message.all(of: plan).filter { if case .plan = $0 { true } else { false } }
     #expect(parts.count == 1)
   }

@@ -23,7 +23,7 @@ extension BatonTests {
         kill(agent, SIGKILL)
         try pair.wait(for: "beta to take over") { pair.group(on: beta)?.state == .master }
         try pair.wait(for: "alpha to take part again") {
-          pair.status(of: alpha).map { $0.lease?.agent != Int(agent) && $0.groups.first?.state == .backup } ?? false
+          pair.status(of: alpha).map { $0.lease.agent != Int(agent) && $0.groups.first?.state == .backup } ?? false
         }
         #expect(!pair.has(Self.address, alpha) && pair.has(Self.address, beta))
         #expect(pair.group(on: beta)?.reason == Reason.masterDied(node: "alpha").description)
@@ -41,10 +41,10 @@ extension BatonTests {
     func guardianKilled() throws {
       try Cluster.settled { pair in
         let mark = try pair.mark()
-        let guardian = try #require(pair.status(of: pair.alpha)?.lease?.guardian)
+        let guardian = try #require(pair.status(of: pair.alpha)?.lease.guardian)
         kill(pid_t(guardian), SIGKILL)
         try pair.wait(for: "another guardian") {
-          pair.status(of: pair.alpha)?.lease?.guardian.map { $0 != guardian } ?? false
+          pair.status(of: pair.alpha)?.lease.guardian.map { $0 != guardian } ?? false
         }
         pair.expectSameMaster(since: mark)
         try pair.wait(for: "the journal to say so") {
@@ -70,7 +70,7 @@ extension BatonTests {
         try pair.wait(for: "beta to take over") { pair.group(on: pair.beta)?.state == .master }
         try pair.wait(for: "the address to be gone from alpha") { !pair.has(Self.address, pair.alpha) }
         try pair.wait(for: "the hung agent to be replaced") {
-          pair.status(of: pair.alpha).map { $0.lease?.agent != Int(agent) && $0.groups.first?.state == .backup }
+          pair.status(of: pair.alpha).map { $0.lease.agent != Int(agent) && $0.groups.first?.state == .backup }
             ?? false
         }
         let history = try pair.client(of: pair.alpha).why(group: "web").transitions
@@ -175,7 +175,7 @@ extension BatonTests {
       plan.isGated = false
       plan.preempt = false
       try Cluster.settled(plan) { pair in
-        #expect(pair.status(of: pair.alpha)?.lease?.gate == .off)
+        #expect(pair.status(of: pair.alpha)?.lease.gate == .off)
         #expect(!pair.ruleset(of: pair.alpha).contains("baton"))
         try pair.end(pair.alpha, by: SIGKILL)
         #expect(pair.has(Self.address, pair.alpha))
@@ -244,7 +244,7 @@ extension BatonTests {
         try pair.wait(for: "the successor's agent") { successor.family.count > 3 }
         try pair.daemon(on: alpha).signal(SIGTERM)
         try pair.wait(for: "the successor to serve") {
-          pair.status(of: alpha)?.lease.map { $0.agent != predecessor } ?? false
+          pair.status(of: alpha).map { $0.lease.agent != predecessor } ?? false
         }
         try pair.waitUntilSettled(master: alpha)
         successor.signal(SIGTERM)

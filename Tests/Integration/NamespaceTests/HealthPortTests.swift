@@ -35,7 +35,7 @@ extension Cluster where Plan == DaemonPlan {
     return String(((try? Tool.run(["ip", "netns", "exec", namespace] + command)) ?? "").prefix { $0 != "\n" })
   }
 
-  fileprivate func guardian(of host: Host) throws -> pid_t { pid_t(try #require(status(of: host)?.lease?.guardian)) }
+  fileprivate func guardian(of host: Host) throws -> pid_t { pid_t(try #require(status(of: host)?.lease.guardian)) }
 }
 
 private func plan(port: Int? = 62500, hasAddress: Bool = false) -> DaemonPlan {

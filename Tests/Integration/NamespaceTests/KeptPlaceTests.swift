@@ -27,10 +27,10 @@ struct KeptPlaceTests {
       let (alpha, beta) = (pair.alpha, pair.beta)
       try outgrowStart(pair)
       try stall(alpha, in: pair)
-      try pair.wait(for: "a longer timeout") { pair.status(of: alpha)?.timeout?.milliseconds ?? 0 > 1500 }
+      try pair.wait(for: "a longer timeout") { pair.status(of: alpha)?.timeout.milliseconds ?? 0 > 1500 }
       try pair.waitUntilSettled(master: alpha)
       let status: StatusReport = try #require(pair.status(of: alpha))
-      let timeout: TimeoutReport = try #require(status.timeout)
+      let timeout: TimeoutReport = status.timeout
       #expect(timeout.shortestMilliseconds == 525 && timeout.causeKind != nil && timeout.until != nil)
       #expect(try #require(status.takeoverTime(of: status.groups[0])) > .milliseconds(timeout.milliseconds))
       #expect(pair.peer(of: beta)?.timeoutMilliseconds ?? 0 >= timeout.milliseconds)
@@ -51,7 +51,7 @@ struct KeptPlaceTests {
       try outgrowStart(pair)
       for host in pair.hosts {
         try stall(host, in: pair)
-        try pair.wait(for: "a longer timeout") { pair.status(of: host)?.timeout?.milliseconds ?? 0 > 1500 }
+        try pair.wait(for: "a longer timeout") { pair.status(of: host)?.timeout.milliseconds ?? 0 > 1500 }
         try pair.waitUntilSettled(master: pair.alpha)
       }
       try pair.inject(.kill(pair.alpha))
@@ -88,7 +88,7 @@ struct KeptPlaceTests {
   private func killAgent(of host: Host, in pair: Cluster<DaemonPlan>) throws {
     let agent: pid_t = try pair.agent(of: host)
     kill(agent, SIGKILL)
-    try pair.wait(for: "a new agent") { pair.status(of: host)?.lease.map { $0.agent != Int(agent) } == true }
+    try pair.wait(for: "a new agent") { pair.status(of: host).map { $0.lease.agent != Int(agent) } == true }
   }
 
   @Test("A manual handover outlasts a restart of the standby and a kill of the master's agent")

@@ -23,7 +23,7 @@ struct KeptNameTests {
         let (key, type) = ("\(name) \(row[0])", row[1])
         // What could be null need not be any more. An object is there if one of its keys is.
         coded += [key, "\(key) \(type)", "\(key) \(type)?"]
-        coded += key.indices.filter { key[$0] == "." }.map { "\(key[..<$0]) object" }
+        coded += key.indices.filter { key[$0] == "." }.flatMap { ["\(key[..<$0]) object", "\(key[..<$0]) object?"] }
       }
     }
     try ReleasedNames.expect("json-keys", among: coded)

@@ -8,7 +8,7 @@ import Testing
     _ action: AnnounceStop.Action,
     obstacle: StopObstacle? = nil,
     state: GroupReport.State = .master,
-    drain: Int64? = 0
+    drain: Int64 = 0
   ) -> [String] {
     var group = Samples.web
     (group.stopObstacle, group.state, group.drainMilliseconds) = (obstacle, state, drain)
@@ -27,11 +27,9 @@ import Testing
     #expect(lines(.stop, obstacle: .missingAddresses).first?.contains("has all its VIPs, so some go down") == true)
   }
 
-  /// A daemon before 0.3.0 does not report its drain.
   @Test func `only a master that may drain announces a wait`() {
     let wait = ["restarting batond; groups with a drain first let open connections finish"]
     #expect(lines(.restart, drain: 10_000) == wait)
-    #expect(lines(.restart, drain: nil) == wait)
     #expect(lines(.restart, state: .backup, drain: 10_000).isEmpty)
   }
 }

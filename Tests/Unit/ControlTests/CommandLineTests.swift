@@ -97,8 +97,8 @@ struct CommandLineTests {
     let directory = try SocketDirectory()
     #expect(run("metrics", "--runtime-directory", directory.path) == 0)
     let daemon = try FakeDaemon(path: directory.socketPath)
-    daemon.serve([try Response.failure(Failure(.unknownCommand, "unknown command")).encoded()])
-    #expect(run("metrics", "--runtime-directory", directory.path) == 1, "that is another release")
+    daemon.serve([try Response.failure(Failure(.internal, "out of memory")).encoded()])
+    #expect(run("metrics", "--runtime-directory", directory.path) == 1)
   }
 
   @Test("keygen makes a file that only its owner can read, and never overwrites one")

@@ -67,7 +67,7 @@ struct DiagnosisTests {
 
   @Test func `a witness is not asked for what keeps a server from answering`() {
     var status = Samples.status
-    status.lease?.gate = .off
+    status.lease.gate = .off
     #expect(status.findings.contains { $0.text.hasPrefix("the gate (self-fencing) is off") })
     for index in status.groups.indices {
       status.groups[index].votes = VoteReport(majority: 2, inForce: true, promisedTo: nil, others: [])

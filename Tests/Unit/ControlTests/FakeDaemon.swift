@@ -39,7 +39,7 @@ final class FakeDaemon: Sendable {
   }
 
   /// Serves one connection: reads the request line, then sends each portion; hangs up unless told to stay.
-  func serve(_ portions: [[UInt8]], hangUp: Bool = true) {
+  func serve(_ portions: [[UInt8]], hangUp: Bool = true, then next: @escaping @Sendable () -> Void = {}) {
     let descriptor = descriptor
     DispatchQueue.global().async {
       let peer = accept(descriptor, nil, nil)
@@ -49,6 +49,7 @@ final class FakeDaemon: Sendable {
       // Staying: wait for the other side to hang up, so that the descriptor is closed here in any case.
       if !hangUp { while recv(peer, &byte, 1, 0) > 0 {} }
       close(peer)
+      next()
     }
   }
 }

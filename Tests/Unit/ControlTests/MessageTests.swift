@@ -197,7 +197,7 @@ struct ResponseTests {
     #expect(json.contains(#""since":"2026-01-02T03:04:01.178Z""#))
     #expect(
       json.contains(
-        #"{"address":"10.0.0.200","announced":null,"interface":"eth1","prefixLength":24,"present":true,"unserved":null,"virtualMAC":null}"#
+        #"{"address":"10.0.0.200","announced":null,"interface":"eth1","prefixLength":24,"present":true,"unserved":false,"virtualMAC":null}"#
       )
     )
     #expect(try JSONText.line(GroupReport.State.initial) == #""init""#)

@@ -11,7 +11,7 @@ struct MetricsTests {
   @Test func `the sample cluster has the series that its status and its numbers say`() {
     let text = lines(Metrics.text(Samples.stats))
     for line in [
-      #"baton_up 1"#, #"baton_build_info{cluster="shop",version="0.1.0"} 1"#,
+      #"baton_up 1"#, #"baton_build_info{cluster="shop",version="0.5.0"} 1"#,
       #"baton_group_state{cluster="shop",group="web"} 2"#, #"baton_group_state{cluster="shop",group="database"} 3"#,
       #"baton_group_master{cluster="shop",group="web"} 1"#,
       #"baton_group_has_master{cluster="shop",group="database"} 0"#,

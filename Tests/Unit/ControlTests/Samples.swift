@@ -3,6 +3,11 @@
 
 import Control
 
+extension StatusReport {
+  /// The report as a daemon completes it while its file on disk is in force.
+  var withStopVerdict: StatusReport { addingStopVerdict { _, _ in true } }
+}
+
 enum Samples {
   static let time = Timestamp(milliseconds: 1_767_323_045_678)
 
@@ -15,7 +20,7 @@ enum Samples {
       name: "alpha",
       isHere: true,
       state: .alive,
-      version: "0.1.0",
+      version: "0.5.0",
       configurationMatches: true,
       lastHeardMilliseconds: nil,
       maintenance: false,
@@ -25,7 +30,7 @@ enum Samples {
       name: "beta",
       isHere: false,
       state: .alive,
-      version: "0.1.0",
+      version: "0.5.0",
       configurationMatches: false,
       lastHeardMilliseconds: 43,
       maintenance: false,
@@ -159,12 +164,13 @@ enum Samples {
     time: time,
     cluster: "shop",
     node: "alpha",
-    version: "0.1.0",
+    version: "0.5.0",
     uptimeMilliseconds: 11_520_000,
     configuration: "9f3c21aa00b1c2d3",
     intervalMilliseconds: 100,
     realtime: false,
     maintenance: MaintenanceReport(on: false),
+    timeout: TimeoutReport(.milliseconds(175), shortest: .milliseconds(175)),
     lease: LeaseReport(
       remainingMilliseconds: 143.2,
       gate: .on,

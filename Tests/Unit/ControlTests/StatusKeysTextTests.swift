@@ -10,7 +10,7 @@ import Testing
     var status = Samples.status
     status.nodes[1].paths[0].problem = "no such address"
     status.journal = JournalReport(lost: 3, problem: "EROFS")
-    status.lease?.gate = .off
+    status.lease.gate = .off
     status.unappliedFile = UnappliedFile(path: "baton.yaml", cause: .unsafe, reason: "cluster cannot change")
     status.groups[0].warnings = ["a route is missing"]
     status.groups[0].primaries = ["alpha", "beta"]

@@ -9,7 +9,7 @@ struct StatusTextTests {
   func whole() {
     #expect(
       statusText(Samples.status, verbose: true, on: Canvas()) == """
-        shop as seen from alpha (Baton 0.1.0, uptime 3 h 12 min, heartbeat interval 100 ms)
+        shop as seen from alpha (Baton 0.5.0, uptime 3 h 12 min, heartbeat interval 100 ms)
         database is down: no master
         lease: 143.2 ms left, gate on, guardian pid 4711, VIP lifetime 30 s
         web: 2001:db8::100 on eth0 is missing
@@ -20,8 +20,8 @@ struct StatusTextTests {
         database: alpha is in fault state: probe postgres fails: connection refused
 
         NODE   STATE       PATH                          RTT  LOSS IN  LOSS OUT  LAST SEEN  VERSION
-        alpha  local                                                                        0.1.0
-        beta   alive       10.0.0.1 → 10.0.0.2  up    212 µs      0 %     2.1 %  43 ms ago  0.1.0
+        alpha  local                                                                        0.5.0
+        beta   alive       10.0.0.1 → 10.0.0.2  up    212 µs      0 %     2.1 %  43 ms ago  0.5.0
                            10.1.0.1 → 10.1.0.2  down       -    100 %         -  never
         gamma  never seen                                                                   -
 
@@ -64,7 +64,7 @@ struct StatusTextTests {
     status.rejectedDatagrams = ["replayed": 10, "unknownLife": 6]
     #expect(
       statusText(status, on: Canvas()) == """
-        shop as seen from alpha (Baton 0.1.0, uptime 3 h 12 min)
+        shop as seen from alpha (Baton 0.5.0, uptime 3 h 12 min)
         Healthy: alpha is master of web, and beta is ready to take over.
 
         NODE   STATE  PATH                        RTT
@@ -90,10 +90,10 @@ struct StatusTextTests {
   func mixedVersions() {
     var status = Samples.status
     #expect(!statusText(status, on: Canvas()).contains("mixed versions"), "nobody knows that of gamma yet")
-    status.nodes[1].version = "0.2.0"
-    #expect(statusText(status, on: Canvas()).contains("\nmixed versions: 0.1.0 on alpha; 0.2.0 on beta\n"))
-    status.nodes[2].version = "0.1.0"
-    #expect(statusText(status, on: Canvas()).contains("\nmixed versions: 0.1.0 on alpha, gamma; 0.2.0 on beta\n"))
+    status.nodes[1].version = "0.6.0"
+    #expect(statusText(status, on: Canvas()).contains("\nmixed versions: 0.5.0 on alpha; 0.6.0 on beta\n"))
+    status.nodes[2].version = "0.5.0"
+    #expect(statusText(status, on: Canvas()).contains("\nmixed versions: 0.5.0 on alpha, gamma; 0.6.0 on beta\n"))
   }
 
   @Test("what the lease lacks is said")
@@ -117,8 +117,6 @@ struct StatusTextTests {
       """
     #expect(statusText(status, verbose: true, on: Canvas()).contains("\nlease: none, VIP lifetime 3 s\n"))
     for line in expected.split(separator: "\n") { #expect(statusText(status, on: Canvas()).contains(line)) }
-    status.lease = nil
-    #expect(!statusText(status, verbose: true, on: Canvas()).contains("lease"))
   }
 
   @Test("what is held back, what will be wrong, and that nobody may hold a group is said")

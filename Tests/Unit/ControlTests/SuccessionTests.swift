@@ -1,4 +1,4 @@
-// The tools follow the daemon's ranks and its verdict on a stop, and fall back beside an older daemon.
+// The tools follow the daemon's ranks and its verdict on a stop.
 
 import Control
 import Testing
@@ -99,15 +99,9 @@ import Testing
     #expect(obstacle { $0.votes = votes } == (isLacking ? .noMajority : nil))
   }
 
-  @Test func `the daemon's verdict is not recomputed`() {
-    var status = status { $0.stopObstacle = .noMajority }
-    status.safeToStop = false
-    #expect(status.withStopVerdict == status)
-  }
-
   @Test func `status and diagnose show every finding once`() {
     var status = Samples.status
-    status.lease?.timesLate = 1
+    status.lease.timesLate = 1
     status.groups.removeLast()
     status.groups[0].nodes[1].eligible = false
     #expect(Set(status.findings.map(\.severity)) == [.notice, .warning, .exposed, .bad])
@@ -120,18 +114,10 @@ import Testing
     }
   }
 
-  @Test(arguments: [("10.0.0.10", "gamma"), ("9.0.0.3", "beta"), ("", "beta")])
-  func `without ranks the greater address breaks a tie`(address: String, first: String) throws {
-    var status = status { $0.nodes[2].effectivePriority = 60 }
-    status.nodes[2].paths = status.nodes[1].paths
-    status.nodes[2].paths[0].remote = address
-    #expect(try Response.status(status).statusReport().groups[0].standbyNames.first == first)
-  }
-
   @Test func `faults of the host are red, and only warnings for diagnose`() {
     var status = status { $0.state = .fault }
-    status.lease?.gate = .unavailable
-    status.lease?.guardian = nil
+    status.lease.gate = .unavailable
+    status.lease.guardian = nil
     status.unappliedFile = UnappliedFile(path: "baton.yaml", cause: .invalid, reason: "typo")
     status.nodes[1].paths[0].problem = "EPERM"
     let canvas = Canvas(isColoured: true)

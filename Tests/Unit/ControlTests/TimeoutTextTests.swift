@@ -13,8 +13,8 @@ import Testing
     status.groups[0].master = master
     status.timeout = TimeoutReport(.milliseconds(own), shortest: .milliseconds(175))
     if own > 175 {
-      status.timeout?.cause = "the agent woke up 300 ms late"
-      status.timeout?.until = Samples.time + .seconds(30)
+      status.timeout.cause = "the agent woke up 300 ms late"
+      status.timeout.until = Samples.time + .seconds(30)
     }
     (status.nodes[1].timeoutMilliseconds, status.nodes[1].detectionMilliseconds) = (peer, Double(peer + 6))
     return status

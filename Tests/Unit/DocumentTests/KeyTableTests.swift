@@ -30,7 +30,7 @@ struct KeyTableTests {
   }
 
   /// These fields are not in the initialiser, so the compiler does not notice a missing assignment.
-  @Test func `the daemon assigns each optional field of a group's status`() throws {
+  @Test func `the daemon assigns each field with a default in a group's status`() throws {
     let report = try String(
       contentsOfFile: project + "/Sources/Platform/Control/Reports/GroupReport.swift",
       encoding: .utf8
@@ -41,7 +41,7 @@ struct KeyTableTests {
       daemon += try String(contentsOfFile: "\(folder)/\(file)", encoding: .utf8)
     }
     let declaration: String = report.components(separatedBy: "\n}\n")[0]
-    let fields: [String] = declaration.matches(of: /var (\w+): .* = nil/).map { String($0.1) }
+    let fields: [String] = declaration.matches(of: /var (\w+): [^{\n]* =/).map { String($0.1) }
     let unassigned: [String] = fields.filter { !daemon.contains(".\($0) =") }
     // Control derives this one from the finished report.
     #expect(unassigned == ["stopObstacle"])

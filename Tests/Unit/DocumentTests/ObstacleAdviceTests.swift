@@ -50,10 +50,45 @@ import Testing
   }
 
   @Test func `every command names every obstacle, its way out and its risk`() throws {
-    let json = try text(of: "Tests/Unit/RolloutTests/Statuses/0.3.0/whole-alone.json")
-    var status = try JSONDecoder().decode(StatusReport.self, from: Data(json.utf8))
-    var group = try #require(status.groups.first)
-    group.master = nil
+    var group = GroupReport(
+      name: "web",
+      state: .backup,
+      master: nil,
+      term: 1,
+      priority: 200,
+      effectivePriority: 200,
+      virtualAddresses: [],
+      reason: "",
+      since: Timestamp(milliseconds: 0),
+      preempt: true,
+      safety: .available,
+      nodes: [],
+      probes: []
+    )
+    var status = StatusReport(
+      time: Timestamp(milliseconds: 0),
+      cluster: "shop",
+      node: "alpha",
+      version: "0.5.0",
+      uptimeMilliseconds: 0,
+      configuration: "",
+      intervalMilliseconds: 100,
+      realtime: false,
+      maintenance: MaintenanceReport(on: false),
+      timeout: TimeoutReport(.milliseconds(175), shortest: .milliseconds(175)),
+      lease: LeaseReport(
+        remainingMilliseconds: nil,
+        gate: .on,
+        gateProblem: nil,
+        addressLifetimeSeconds: 30,
+        guardian: 1,
+        agent: 2,
+        timesLate: 0
+      ),
+      nodes: [],
+      groups: [],
+      rejectedDatagrams: [:]
+    )
     let reports = try everyObstacle().map(ObstacleAdvice(group: group.name, node: "beta").report)
     #expect(Set(reports.map(\.cause)).count == reports.count)
     for report in reports {

@@ -94,18 +94,6 @@ struct DrillRunTests {
     #expect(try site.run().result == .passed)
   }
 
-  @Test(arguments: [true, false])
-  func notesTheHeldFailbackOfAMiddleNode(preempts: Bool) throws {
-    let notes = try FakeSite(web: "preempt: \(preempts)").run().notes
-    #expect(notes.map { String($0.prefix(4)) } == (preempts ? ["beta"] : []))
-  }
-
-  @Test func notesNoHeldFailbackWhereMastersCarryHandovers() throws {
-    let site = try FakeSite()
-    site.edit = { $1.timeout = .milliseconds(175) }
-    #expect(try site.run().notes == [])
-  }
-
   @Test func plansWithTheTimeoutInForceAndOutlastsItsChange() throws {
     let site = try FakeSite()
     var limit = Duration.zero

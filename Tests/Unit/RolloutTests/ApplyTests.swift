@@ -39,14 +39,12 @@ import Testing
     try cluster.expectInForce(new)
   }
 
-  @Test(arguments: [false, true])
-  func `an edit that the fingerprint omits is found by the daemon, or else by its time`(isOld: Bool) throws {
+  @Test func `an edit that the fingerprint omits is found by the daemon`() throws {
     let cluster = try FakeCluster(running: configuration())
     let text: String = configuration(top: "control: { group: daemon }")
     cluster.edit(text)
-    cluster["alpha"].isOld = isOld
     // As after the clock was set back, the daemon seems to have loaded the file since.
-    if !isOld { cluster["alpha"].alterReport = { [unowned cluster] in $0.loaded = cluster.tick() } }
+    cluster["alpha"].alterReport = { [unowned cluster] in $0.loaded = cluster.tick() }
     try cluster.apply()
     try cluster.expectInForce(text)
   }
@@ -60,9 +58,9 @@ import Testing
     #expect(cluster.orders == ["beta reload"])
   }
 
-  @Test(arguments: [false, true]) func `the old file is put back when the master refuses`(isOld: Bool) throws {
+  @Test func `the old file is put back when the master refuses`() throws {
     let cluster = try FakeCluster(running: old)
-    (cluster["alpha"].refusedByDaemon, cluster["alpha"].isOld) = (":81", isOld)
+    cluster["alpha"].refusedByDaemon = ":81"
     cluster.edit(new)
     #expect(try failure { try cluster.apply() }.details == ["the log of alpha"])
     try cluster.expectInForce(old)

@@ -166,8 +166,7 @@ final class FakeHost: RemoteHost {
   var lockHolder: String?
   var serverAddress: IPAddress?
   private(set) var undo: Undo?
-  /// As in 0.1.0, a witness cannot reload, and a refusal is silent.
-  var isOld: Bool = false
+  var installed = "\(Version.current)"
   var refusesGroups: Bool = false
   /// Files with these texts in them are refused by `baton check`, by the daemon, or make the probes fail.
   var refusedByCheck: String?
@@ -204,7 +203,7 @@ final class FakeHost: RemoteHost {
   func hostName() -> String { ownName }
   func read(_ path: String) -> HostFile? { files[path] }
   func missing(_ paths: [String]) -> [String] { paths.filter { files[$0] == nil } }
-  func canReload(_ place: DaemonLocation) -> Bool { !(isOld && place.isWitness) }
+  func version() -> String? { installed }
   func log(at place: DaemonLocation) -> [String] { ["the log of \(name)"] }
 
   func arm(_ undo: Undo) -> HostAnswer {
@@ -231,7 +230,7 @@ final class FakeHost: RemoteHost {
   func hazards(of bytes: [UInt8], at place: DaemonLocation, asking addresses: [String]) -> [HazardReport]? {
     let taken = addresses.filter(neighbours.contains).map { HazardReport(hazard: .takenAddress(address: $0), text: $0) }
     let own = hazards.filter { has($0.key, bytes) }.map { HazardReport(hazard: $0.value, text: $0.key) }
-    return isOld ? nil : own + taken
+    return own + taken
   }
 
   func unappliedFiles(at place: DaemonLocation) -> [String] {
@@ -261,7 +260,7 @@ final class FakeHost: RemoteHost {
     switch order {
     case .reload:
       guard let old = running, let new = load(place), !old.refuses(new, among: cluster.daemons) else {
-        return HostAnswer(isSuccess: isOld)
+        return HostAnswer(isSuccess: false)
       }
       running = new
     case .start, .restart: running = load(place)
@@ -282,7 +281,7 @@ final class FakeHost: RemoteHost {
       loaded: own.loaded,
       peers: [:],
       groups: [:],
-      configurationFile: isOld ? nil : own.place.path
+      configurationFile: own.place.path
     )
     for node in own.file.settings.nodes where node.name != own.node {
       let peer: FakeDaemon? = heard.first { $0.node == node.name }

@@ -1,32 +1,92 @@
-// `baton hand-back` and the script for earlier releases must act alike on what those releases really print.
+// The decisions of `baton hand-back`, and the line of bash that calls it.
 
 import Base
 import Control
-import FoundationEssentials
 import Glibc
 import Testing
 
 @testable import Rollout
 
-/// The output of a release, as Statuses/record has kept it.
-private struct Recording {
-  static let folder = String(#filePath.dropLast("HandBackTests.swift".count)) + "Statuses"
-  let release: String
+/// How web stands on alpha, which is to get it back from beta.
+enum Standing: Sendable {
+  case standby, master, noMaster, ineligible, weightedFailure, beforeHook
 
-  static func all() throws -> [Recording] {
-    let releases = try FileManager.default.contentsOfDirectory(atPath: folder).filter { $0 != "record" }
-    try #require(!releases.isEmpty)
-    return releases.map(Recording.init)
+  private var group: GroupReport {
+    let own = GroupNodeReport(
+      node: "alpha",
+      state: .backup,
+      priority: 200,
+      effectivePriority: 200,
+      eligible: true,
+      term: 1,
+      probes: []
+    )
+    var web = GroupReport(
+      name: "web",
+      state: .backup,
+      master: "beta",
+      term: 1,
+      priority: 200,
+      effectivePriority: 200,
+      virtualAddresses: [],
+      reason: "",
+      since: Timestamp(milliseconds: 0),
+      preempt: true,
+      safety: .available,
+      nodes: [own],
+      probes: []
+    )
+    switch self {
+    case .standby: break
+    case .master: (web.state, web.master) = (.master, "alpha")
+    case .noMaster: web.master = nil
+    case .ineligible: (web.state, web.nodes[0].eligible) = (.fault, false)
+    case .weightedFailure:
+      web.probes = [
+        ProbeReport(
+          name: "flag",
+          kind: .file,
+          target: "",
+          verdict: .failing,
+          lastOutcome: nil,
+          latencyMicroseconds: nil,
+          consequence: .weight(10),
+          since: nil
+        )
+      ]
+    case .beforeHook:
+      web.hooks = [
+        HookReport(name: "before-promote", command: [], user: "root", last: nil, runningSince: nil, waiting: 0)
+      ]
+    }
+    return web
   }
 
-  func path(_ name: String) -> String { "\(Self.folder)/\(release)/\(name).json" }
-
-  /// The status with the recorded group, which is renamed to web.
-  func status(_ name: String) throws -> StatusReport {
-    var status = try JSONDecoder().decode(StatusReport.self, from: Data(contentsOf: URL(filePath: path("whole-pair"))))
-    status.groups = [try JSONDecoder().decode(GroupReport.self, from: Data(contentsOf: URL(filePath: path(name))))]
-    status.groups[0].name = "web"
-    return status
+  var status: StatusReport {
+    StatusReport(
+      time: Timestamp(milliseconds: 0),
+      cluster: "shop",
+      node: "alpha",
+      version: "0.5.0",
+      uptimeMilliseconds: 0,
+      configuration: "",
+      intervalMilliseconds: 100,
+      realtime: false,
+      maintenance: MaintenanceReport(on: false),
+      timeout: TimeoutReport(.milliseconds(175), shortest: .milliseconds(175)),
+      lease: LeaseReport(
+        remainingMilliseconds: nil,
+        gate: .on,
+        gateProblem: nil,
+        addressLifetimeSeconds: 30,
+        guardian: 1,
+        agent: 2,
+        timesLate: 0
+      ),
+      nodes: [],
+      groups: [group],
+      rejectedDatagrams: [:]
+    )
   }
 }
 
@@ -63,29 +123,28 @@ private func bash(_ script: String) throws -> [String] {
 @Suite struct HandBackTests {
   struct Example: Sendable {
     let occasion: HandBack.Occasion
-    let status: String
+    let standing: Standing
     var standby: String?
     /// How often a refused handover is tried, and how many of the seven rounds pass.
     let attempts, looks: Int
   }
 
   static let examples: [Example] = [
-    Example(occasion: .drill, status: "standby", attempts: 5, looks: 5),
-    Example(occasion: .drill, status: "standby", standby: "beta", attempts: 5, looks: 5),
-    Example(occasion: .drill, status: "standby", standby: "gamma", attempts: 0, looks: 1),
-    Example(occasion: .drill, status: "before-hook", attempts: 1, looks: 1),
-    Example(occasion: .drill, status: "master", attempts: 0, looks: 1),
-    Example(occasion: .drill, status: "no-master", attempts: 0, looks: 7),
-    Example(occasion: .drill, status: "ineligible", attempts: 0, looks: 7),
-    Example(occasion: .drill, status: "weighted-failure", attempts: 0, looks: 7),
-    Example(occasion: .apply, status: "standby", attempts: 1, looks: 1),
-    Example(occasion: .apply, status: "weighted-failure", attempts: 1, looks: 1),
-    Example(occasion: .apply, status: "master", attempts: 0, looks: 7),
-    Example(occasion: .apply, status: "no-master", attempts: 0, looks: 7),
-    Example(occasion: .apply, status: "ineligible", attempts: 0, looks: 7),
+    Example(occasion: .drill, standing: .standby, attempts: 5, looks: 5),
+    Example(occasion: .drill, standing: .standby, standby: "beta", attempts: 5, looks: 5),
+    Example(occasion: .drill, standing: .standby, standby: "gamma", attempts: 0, looks: 1),
+    Example(occasion: .drill, standing: .beforeHook, attempts: 1, looks: 1),
+    Example(occasion: .drill, standing: .master, attempts: 0, looks: 1),
+    Example(occasion: .drill, standing: .noMaster, attempts: 0, looks: 7),
+    Example(occasion: .drill, standing: .ineligible, attempts: 0, looks: 7),
+    Example(occasion: .drill, standing: .weightedFailure, attempts: 0, looks: 7),
+    Example(occasion: .apply, standing: .standby, attempts: 1, looks: 1),
+    Example(occasion: .apply, standing: .weightedFailure, attempts: 1, looks: 1),
+    Example(occasion: .apply, standing: .master, attempts: 0, looks: 7),
+    Example(occasion: .apply, standing: .noMaster, attempts: 0, looks: 7),
+    Example(occasion: .apply, standing: .ineligible, attempts: 0, looks: 7),
   ]
 
-  private let recording = Recording(release: "0.3.0")
   private let afterFault = HandBackRun(after: .drill, groups: ["web"], rounds: 7)
 
   @discardableResult private func carryOut(_ run: HandBackRun, on daemon: ScriptedDaemon) -> [String] {
@@ -94,64 +153,25 @@ private func bash(_ script: String) throws -> [String] {
     return said
   }
 
-  /// Runs the lines beside a `baton` that refuses every handover, and whose hidden subcommands end with `ending`.
-  private func transcript(of lines: String, status path: String, ending: Int = 64) throws -> [String] {
-    try bash(
-      """
-      exec 3>&1
-      sleep() { :; }
-      baton() {
-        case $1 in
-          status) echo look >&3; cat \(shellWord(path)) 2>/dev/null || return 3 ;;
-          handover) echo "$*"; return 1 ;;
-          is-master) ;;
-          *) return \(ending) ;;
-        esac
-      }
-      \(lines)
-      """
-    )
+  @Test(arguments: examples) func `a group is asked for only while its node is fit`(example: Example) {
+    let daemon = ScriptedDaemon([example.standing.status])
+    carryOut(HandBackRun(after: example.occasion, groups: ["web"], rounds: 7, standby: example.standby), on: daemon)
+    #expect(daemon.requests.count { $0 == "web to alpha" } == example.attempts)
+    #expect(daemon.looks == example.looks)
   }
 
-  @Test(arguments: examples) func `the subcommand and the script act alike`(example: Example) throws {
-    let run = HandBackRun(after: example.occasion, groups: ["web"], rounds: 7, standby: example.standby)
-    for recording in try Recording.all() {
-      let daemon = ScriptedDaemon([try recording.status(example.status)])
-      carryOut(run, on: daemon)
-      #expect(daemon.requests.count { $0 == "web to alpha" } == example.attempts)
-      #expect(daemon.looks == example.looks)
-
-      let lines = "set -e\n\(HiddenCommand.handBack(run, to: "alpha"))\necho end"
-      let said = try transcript(of: lines, status: recording.path(example.status))
-      #expect(said.count { $0 == "handover --to alpha -- web" } == example.attempts)
-      #expect(said.count { $0 == "look" } == example.looks)
-      #expect(said.last == "end")
-    }
+  @Test(arguments: [0, 139]) func `the script reports a failure of the subcommand, and goes on`(ending: Int) throws {
+    let run = HandBackRun(after: .drill, groups: ["web", "a b"], rounds: 7, standby: "beta", manual: ["web"])
+    let said = try bash("set -e; baton() { printf '%s,' \"$@\"; echo; return \(ending); }; \(run.script); echo end")
+    let call = "hand-back,--after=drill,--rounds=7,--from=beta,--manual=web,--,web,a b,"
+    let report = ending == 0 ? [] : ["baton hand-back has ended with status 139; see `baton status`"]
+    #expect(said == [call] + report + ["end"])
   }
 
-  @Test(arguments: [(0, false), (64, true), (126, true), (127, true), (1, false), (139, false)])
-  func `the script runs only if the subcommand has done nothing`(ending: Int, fallsBack: Bool) throws {
-    let lines = HiddenCommand.handBack(afterFault, to: "alpha")
-    let said = try transcript(of: lines, status: recording.path("standby"), ending: ending)
-    #expect(said.contains("look") == fallsBack)
-    #expect(said.contains { $0.contains("ended with status \(ending)") } == (ending != 0 && !fallsBack))
-  }
-
-  @Test(arguments: [
-    ("whole-pair", 64, true), ("whole-alone", 64, false), ("not-running", 64, true), ("whole-alone", 0, true),
-    ("whole-pair", 1, false), ("whole-pair", 6, false),
-  ])
-  func `a stop needs the verdict that it is safe`(status: String, ending: Int, isSafe: Bool) throws {
-    let lines = "may_stop() {\n\(HiddenCommand.safeToStop)\n}\nif may_stop; then echo safe; else echo unsafe; fi"
-    #expect(
-      try transcript(of: lines, status: recording.path(status), ending: ending).last == (isSafe ? "safe" : "unsafe")
-    )
-  }
-
-  @Test func `a group that moves on after a fault is left there`() throws {
-    var moved = try recording.status("standby")
+  @Test func `a group that moves on after a fault is left there`() {
+    var moved = Standing.standby.status
     moved.groups[0].master = "gamma"
-    let daemon = ScriptedDaemon([nil, try recording.status("no-master"), try recording.status("ineligible"), moved])
+    let daemon = ScriptedDaemon([nil, Standing.noMaster.status, Standing.ineligible.status, moved])
     #expect(carryOut(afterFault, on: daemon) == ["web has moved on, and is left there"])
     #expect(daemon.requests.isEmpty)
   }
@@ -159,22 +179,24 @@ private func bash(_ script: String) throws -> [String] {
   /// A group that has come back by itself may have done so by the operator's handover.
   @Test(
     arguments: [
-      ("standby", [], ["web to alpha", "resume web"]), ("standby", ["web"], ["web to alpha"]), ("master", [], []),
-    ] as [(String, [String], [String])]
+      (.standby, [], ["web to alpha", "resume web"]), (.standby, ["web"], ["web to alpha"]), (.master, [], []),
+    ] as [(Standing, [String], [String])]
   )
-  func `a drill ends only the manual handover that it has made`(status: String, manual: [String], requests: [String])
-    throws
-  {
-    let daemon = ScriptedDaemon([try recording.status(status)])
+  func `a drill ends only the manual handover that it has made`(
+    standing: Standing,
+    manual: [String],
+    requests: [String]
+  ) {
+    let daemon = ScriptedDaemon([standing.status])
     daemon.accepts = true
     carryOut(HandBackRun(after: .drill, groups: ["web"], rounds: 7, manual: manual), on: daemon)
     #expect(daemon.requests == requests)
   }
 
-  @Test func `an undone step repeats a manual handover only if that has ended`() throws {
+  @Test func `an undone step repeats a manual handover only if that has ended`() {
     let run = HandBackRun(after: .apply, groups: ["web"], rounds: 7)
-    var master = try recording.status("master")
-    let preempted = ScriptedDaemon([master, try recording.status("standby")])
+    var master = Standing.master.status
+    let preempted = ScriptedDaemon([master, Standing.standby.status])
     preempted.accepts = true
     carryOut(run, on: preempted)
     #expect(preempted.requests == ["web to alpha"])

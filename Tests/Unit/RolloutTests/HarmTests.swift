@@ -106,7 +106,6 @@ import Testing
   @Test(arguments: [false, true]) func `a lost VIP is rolled back at once`(isForced: Bool) throws {
     let cluster = try FakeCluster(running: old)
     for host in cluster.hosts {
-      host.isOld = true
       host.alterReport = { if $0.addresses.values.contains("eht0") { $0.groups["web"]?.lacking = 1 } }
     }
     #expect(try failure { try cluster.apply(misspelt) { $0.isForced = isForced } }.kind == .failed)

@@ -98,9 +98,8 @@ struct Change: Sendable, CustomTestStringConvertible {
   @Test func `a new key, interrupted at each point`() throws {
     let text: String = configuration(witness: "gamma")
     let whole = try FakeCluster(running: text)
-    whole["gamma"].isOld = true
     try whole.rotateKey()
-    #expect(whole.orders == (1...3).flatMap { _ in ["gamma restart", "beta reload", "alpha reload"] })
+    #expect(whole.orders == (1...3).flatMap { _ in ["gamma reload", "beta reload", "alpha reload"] })
     for point in 0..<whole.changes {
       let cluster = try FakeCluster(running: text)
       cluster.changesLeft = point

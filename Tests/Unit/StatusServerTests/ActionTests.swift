@@ -50,11 +50,8 @@ struct ActionTests {
     #expect(try Self.read(.maintenance, "on=true", headers) == .maintenance(on: true, forSeconds: nil))
   }
 
-  @Test(arguments: [nil, false] as [Bool?])
-  func `nothing is forwarded to a daemon without actions`(actions: Bool?) async throws {
-    var status: StatusReport = Sample.status()
-    status.actions = actions
-    let view: AgentView = Sample.view(status)
+  @Test func `nothing is forwarded to a daemon without actions`() async throws {
+    let view: AgentView = Sample.view(Sample.status())
     let head: HTTPRequest = try Self.head("maintenance?on=true", [ActionRequest.tokenHeader: "secret"])
     let refusal: Refusal? = await #expect(throws: Refusal.self) {
       _ = try await ActionForwarder().answer(.maintenance, head, seeing: view)

@@ -21,7 +21,7 @@ struct PageTests {
     status.groups[0].nodes[1].eligible = false
     status.groups[1].nodes[1].eligible = false
     status.groups[1].virtualAddresses[0].present = false
-    status.lease?.gate = .off
+    status.lease.gate = .off
     status.nodes[1].state = .dead
     #expect(
       status.findings == [
@@ -41,7 +41,7 @@ struct PageTests {
 
   @Test func `a notice is listed, and the cluster stays healthy`() throws {
     var status = Sample.status()
-    status.lease?.timesLate = 2
+    status.lease.timesLate = 2
     let notice = try #require(status.findings.first)
     #expect(page(status).contains(notice.text) && page(status).contains("<h1>Healthy</h1>"))
   }
@@ -51,6 +51,12 @@ struct PageTests {
     var status = Sample.status()
     status.journal = journal
     #expect(page(status).contains("<h1>Degraded</h1>"))
+  }
+
+  @Test func `a peer of an unsupported release degrades it`() {
+    var status = Sample.status()
+    status.nodes[1].version = "0.4.0"
+    #expect(page(status).contains("<h1>Degraded</h1>") && page(status).contains("beta runs Baton 0.4.0"))
   }
 
   @Test func `two masters are a breakdown`() {

@@ -50,11 +50,10 @@ extension Snapshot {
       connections: settings.node.isWitness ? nil : connections.report(on: group.settings)
     )
     report.warnings += distantVoters(of: group)
-    let checked: [LinkReport] = links(of: group)
-    report.links = checked
+    report.links = links(of: group)
     report.unknownHolder = group.unknownHolder?.description
     report.obstacles = obstacles(of: group)
-    report.warnings += checked.filter { $0.state == .silent }.map { $0.silence(on: settings.node.name) }
+    report.warnings += report.links.filter { $0.state == .silent }.map { $0.silence(on: settings.node.name) }
     report.healthPort = healthPorts[WireID(name: name)]
     if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }
     report.mode = group.settings.delivery.isAnycast ? .anycast : .failover

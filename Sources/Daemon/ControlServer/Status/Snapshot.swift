@@ -85,6 +85,7 @@ package struct Snapshot: Sendable {
       intervalMilliseconds: Double(settings.interval.nanoseconds) / 1_000_000,
       realtime: isRealtime,
       maintenance: MaintenanceReport(on: node.maintenance.isOn, until: node.maintenance.until.map(wallClock)),
+      timeout: timeout,
       lease: lease,
       nodes: settings.nodes.indices.map { HostAccount($0, self).completing(report(node: $0)) },
       groups: node.groups.filter { only == nil || $0.settings.name == only }.map { report(group: $0, probeChanges) },
@@ -92,7 +93,7 @@ package struct Snapshot: Sendable {
     )
   }
 
-  var timeout: TimeoutReport {
+  private var timeout: TimeoutReport {
     var report = TimeoutReport(node.timeout.length, shortest: node.timeout.shortest)
     guard let stall: Stall = node.timeout.cause else { return report }
     report.cause = stall.sentence

@@ -102,7 +102,6 @@ package final class StatusService: Sendable {
         report.groups[index].nodes[place].lastServed = store.lastServed(group.name, by: member.node)
       }
     }
-    report.timeout = snapshot.timeout
     report.actions = actions.isEnabled
     report.bgp = BGPAccount(snapshot).report
     report.safetyProblem = SafetyAdvice(snapshot.settings).map { "\($0.problem); \($0.remedy)" }

@@ -41,7 +41,7 @@ package struct MemoryMeasurement: Sendable {
     let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
     defer { cluster.tearDown() }
     try cluster.settle()
-    let pids: [Int] = cluster.hosts.compactMap { try? agent.client(of: $0).status().lease?.agent }
+    let pids: [Int] = cluster.hosts.compactMap { try? agent.client(of: $0).status().lease.agent }
     guard pids.count == 2 else { throw DrillError("ask", "the agents", "no answer") }
     var findings: [Finding] = []
     for round in 1...2 {

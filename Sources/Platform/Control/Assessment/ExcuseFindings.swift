@@ -7,7 +7,7 @@ extension ProbeReport {
   /// The word to show in place of `passing` while attempts fail; nil if the verdict needs no such caveat.
   package var caveat: String? {
     guard verdict == .passing else { return nil }
-    if full == true { return "full" }
+    if full { return "full" }
     if excuse != nil { return "excused" }
     return lastFailure == nil ? nil : "suspect"
   }
@@ -65,7 +65,7 @@ extension GroupReport {
       let text = "a probe fails on \(member.node), which is excused; `baton status` there says why"
       list.add(.warning, text, labels: [member.node: "a failure is excused"])
     }
-    for pattern in failurePatterns ?? [] {
+    for pattern in failurePatterns {
       let text: String =
         "the failure of probe \(pattern.probe) has followed the VIP to \(pattern.masters) masters in a row, "
         + "so moves for it wait; the likely cause is the clients' load, or a hook that restarts the service"
@@ -76,11 +76,11 @@ extension GroupReport {
 
   /// Suggests `when-full: keep` for a probe that a full service fails, or may have failed on one master after another.
   private var fullnessAdvice: [Finding] {
-    let followers: [String] = (failurePatterns ?? []).map(\.probe)
+    let followers: [String] = failurePatterns.map(\.probe)
     let failing: [String] = nodes.filter { $0.full == true }.compactMap { serviceFailure(on: $0)?.name }
     let suspects = Set<String>(followers + failing)
     return probes.filter { $0.whenFull == .fail && $0.consequence != .ignore }.compactMap { probe in
-      guard probe.full == true || suspects.contains(probe.name) else { return nil }
+      guard probe.full || suspects.contains(probe.name) else { return nil }
       let text = "with `when-full: keep` on probe \(probe.name), a full service keeps its VIPs and its clients"
       return Finding(severity: .notice, text: text)
     }
@@ -88,9 +88,9 @@ extension GroupReport {
 
   /// How long the failures that follow the VIP hold a failback; nil if there are none.
   var patternWait: String? {
-    guard let patterns = failurePatterns, !patterns.isEmpty else { return nil }
-    let ends: [Timestamp] = patterns.compactMap(\.clearsAt)
-    guard ends.count == patterns.count, let end = ends.max() else { return "for five healthy minutes" }
+    guard !failurePatterns.isEmpty else { return nil }
+    let ends: [Timestamp] = failurePatterns.compactMap(\.clearsAt)
+    guard ends.count == failurePatterns.count, let end = ends.max() else { return "for five healthy minutes" }
     return "until \(end.timeOfDay)"
   }
 }

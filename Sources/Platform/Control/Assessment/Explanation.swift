@@ -9,7 +9,7 @@ extension StatusReport {
   package func headline(of group: GroupReport, history: [EventRecord] = []) -> String {
     if group.isAnycast { return "\(group.name) (anycast): \(group.servedText)." }
     guard let master = group.master else {
-      return group.obstacles?.first?.cause ?? "\(group.name) has no known master."
+      return group.obstacles.first?.cause ?? "\(group.name) has no known master."
     }
     if master == node {
       return "\(node) has been master of \(group.name) for \((time - group.since).readable): \(group.reason)."
@@ -22,7 +22,7 @@ extension StatusReport {
     var notes: [String] = []
     if let holder = group.unknownHolder {
       notes.append(GroupReport.waiting(forHolder: holder, of: group.name))
-    } else if group.electedMaster != node, group.obstacles?.first == nil {
+    } else if group.electedMaster != node, group.obstacles.isEmpty {
       // Beside an obstacle, the reason for the last transition would only mislead.
       notes.append(localState(in: group, for: (time - group.since).readable))
     }

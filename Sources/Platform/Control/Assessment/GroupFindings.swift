@@ -10,7 +10,7 @@ extension GroupReport {
     list.add(.warning, unknownHolder.map { Self.waiting(forHolder: $0, of: name) })
     if servers.count > 1, !isAnycast { list.add(.bad, "split brain: \(servers.joined(separator: " and ")) are master") }
     list += addressFindings(on: node) + primaryFindings + providerFindings(on: node)
-    for link in links ?? [] { list += link.findings(on: node, servers: servers) }
+    for link in links { list += link.findings(on: node, servers: servers) }
     if let move = pendingMove, move.isUrgent {
       list.add(move.cause == .noMaster ? .bad : .warning, move.note(group: name))
     }
@@ -85,7 +85,7 @@ extension GroupReport {
       case .stray: list.add(.bad, "\(address.address) on \(address.interface) is present though \(node) is not master")
       }
     }
-    let unserved: String = abridged(virtualAddresses.filter { $0.unserved == true }.map(\.address), to: 4)
+    let unserved: String = abridged(virtualAddresses.filter(\.unserved).map(\.address), to: 4)
     if let master = electedMaster, !unserved.isEmpty {
       let text = "nobody serves \(unserved), which the configuration of master \(master) lacks"
       list.add(.warning, "\(text): \(Self.sameFile)")

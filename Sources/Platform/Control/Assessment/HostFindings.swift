@@ -6,6 +6,9 @@ extension StatusReport {
   var hostFindings: [Finding] {
     var list: [Finding] = nodes.filter { !$0.isHere }.flatMap(peerFindings)
     list += outdatedFindings
+    for peer in unsupportedPeers {
+      list.add(.warning, "\(peer.problem); \(peer.remedy)", labels: [peer.node: "runs an unsupported release"])
+    }
     let label: String =
       unappliedFile?.isRefused == true ? "refused its file on disk" : "its file on disk is not in force"
     list.add(.warning, unappliedFile?.note, labels: [node: label], isFault: unappliedFile?.isRefused == true)
@@ -16,11 +19,11 @@ extension StatusReport {
     list.add(.notice, longerTimeout)
     for peer in nodes where !peer.isHere { list.add(.notice, longerTimeout(ofMaster: peer)) }
     list.add(.warning, stateProblem.map { "terms and maintenance may be forgotten by the next start: \($0)" })
-    list.add(.warning, journal?.note)
+    list.add(.warning, journal.note)
     list.add(.warning, bgp?.problem.map { "the BGP speaker is not running: \($0)" })
     for session in bgp?.sessions ?? [] where bgp?.problem == nil {
       list.add(.warning, session.trouble.map { "BGP session with \(session.title) is down: \($0)" })
-      if session.awaitsReset == true {
+      if session.awaitsReset {
         let wait = "keeps its former settings until the other sessions are up, or their peers are removed"
         list.add(.warning, "BGP session with \(session.title) \(wait)")
       }
@@ -34,7 +37,7 @@ extension StatusReport {
       list.append(Finding(severity: .notice, text: text, groups: plain))
     }
     // A witness has no VIPs to fence.
-    guard let lease, !isOfWitness else { return list }
+    guard !isOfWitness else { return list }
     switch lease.gate {
     case .on: break
     case .off: list.add(.warning, "the gate (self-fencing) is off: VIPs may stay up if the agent hangs")
@@ -92,7 +95,7 @@ extension StatusReport {
 
   private func trouble(of peer: NodeReport) -> String? {
     let name = peer.name
-    if groups.contains(where: { $0.heartbeatsBlocked == true && $0.master == name }) {
+    if groups.contains(where: { $0.heartbeatsBlocked && $0.master == name }) {
       return "no heartbeats from \(name)"
     }
     switch peer.state {
@@ -133,7 +136,7 @@ extension StatusReport {
   }
 
   private var longerTimeout: String? {
-    guard let timeout, let cause = timeout.cause else { return nil }
+    guard let cause = timeout.cause else { return nil }
     let length: String = Duration.milliseconds(timeout.milliseconds).readable
     let shortest: String = Duration.milliseconds(timeout.shortestMilliseconds).readable
     let end: String? = timeout.until.map { "; it shortens after \(max($0 - time, .zero).readable) without a stall" }
@@ -142,7 +145,7 @@ extension StatusReport {
 
   /// A master's timeout is the failover time. Heartbeats do not say whether it was configured or has grown.
   private func longerTimeout(ofMaster peer: NodeReport) -> String? {
-    guard let timeout, let announced = peer.timeoutMilliseconds, announced > timeout.shortestMilliseconds,
+    guard let announced = peer.timeoutMilliseconds, announced > timeout.shortestMilliseconds,
       peer.state == .alive, !isOfWitness,
       groups.contains(where: { $0.electedMaster == peer.name && $0.safety != .vrrp })
     else { return nil }

@@ -32,7 +32,7 @@ extension LinkReport {
 extension GroupReport {
   /// The number of VIPs on a peer's silent links.
   func silencedAddresses(of peer: String) -> Int {
-    let silent: [String] = (links ?? []).filter { $0.silentPeers.contains(peer) }.map(\.interface)
+    let silent: [String] = links.filter { $0.silentPeers.contains(peer) }.map(\.interface)
     return virtualAddresses.count { silent.contains($0.interface) }
   }
 }

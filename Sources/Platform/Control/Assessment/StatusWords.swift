@@ -26,7 +26,7 @@ extension GroupReport {
   }
 
   /// The VIPs to show beside the master: all but those that its configuration lacks.
-  package var listedAddresses: [VirtualAddressReport] { virtualAddresses.filter { $0.unserved != true } }
+  package var listedAddresses: [VirtualAddressReport] { virtualAddresses.filter { !$0.unserved } }
 
   /// The addresses to show beside the master: its VIPs, or what the cloud moves for a group that has none.
   package var addressTexts: [String] {

@@ -36,13 +36,11 @@ extension StatusReport {
     Set(nodes.filter { $0.maintenance && ($0.state == .alive || $0.state == .suspect) }.map(\.name))
   }
 
-  /// The report with `safeToStop` and each `stopObstacle`. The daemon adds them, and tools only to an older daemon's.
-  package var withStopVerdict: StatusReport { addingStopVerdict { _, _ in unappliedFile == nil } }
-
+  /// The report with `safeToStop` and each `stopObstacle`.
+  ///
   /// - Parameter losesVIPs: Whether the file on disk still has one of the `missingAddresses` of a group's successor. The
   ///   others do not count, because a rollout removes a VIP on the standbys first.
   package func addingStopVerdict(losesVIPs: (_ group: String, _ successor: GroupNodeReport) -> Bool) -> StatusReport {
-    guard safeToStop == nil else { return self }
     var report: StatusReport = self
     let leaving: Set<String> = nodesInMaintenance
     for (index, group) in groups.enumerated() {

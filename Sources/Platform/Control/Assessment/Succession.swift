@@ -127,7 +127,7 @@ extension StatusReport {
         + (group.usesBGP ? " (after a power failure, that takes the hold time)" : "")
     }
     if group.unknownHolder != nil { return "a takeover waits until the VIP stops answering" }
-    if group.heartbeatsBlocked == true {
+    if group.heartbeatsBlocked {
       return "heartbeats are blocked: a takeover waits until the VIP stops answering"
     }
     guard let master = group.master, let next = group.nextMaster else { return "no master, so the VIPs are down" }
@@ -157,8 +157,8 @@ extension StatusReport {
     let other = nodes.first { $0.name == (master == node ? next : master) }
     guard var detection: Double = other?.detectionMilliseconds else { return nil }
     // The standby waits for this master's timeout, not for its own.
-    if master == node, let own = timeout?.milliseconds, let theirs = other?.timeoutMilliseconds {
-      detection += Double(own) - Double(theirs)
+    if master == node, let theirs = other?.timeoutMilliseconds {
+      detection += Double(timeout.milliseconds) - Double(theirs)
     }
     // Rounding up to 10 ms keeps the figure stable while the network is unchanged.
     return .milliseconds(Int64((detection / 10).rounded(.up)) * 10)

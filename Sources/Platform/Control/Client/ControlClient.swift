@@ -40,6 +40,21 @@ package struct ControlClient: Sendable {
     guard deadline == nil else { throw .truncated(path: path) }
   }
 
+  /// Returns the daemon's release as the cause if it is too old for a request. Only a status names the release.
+  package func cause(of failure: ControlError) -> ControlError {
+    switch failure {
+    case .unreadable(.malformed): break
+    case .refused(let refusal) where refusal.code == .unknownCommand: break
+    default: return failure
+    }
+    do throws(ControlError) {
+      _ = try status()
+    } catch {
+      if case .tooOld = error { return error }
+    }
+    return failure
+  }
+
   private static func line(for command: Command, token: String? = nil) throws(ControlError) -> [UInt8] {
     do throws(ProtocolError) {
       return try Request(command, token: token).encoded()
@@ -52,7 +67,7 @@ package struct ControlClient: Sendable {
     do throws(ProtocolError) {
       return try Response(line: line)
     } catch {
-      throw .unreadable(error)
+      throw UnsupportedRelease(status: line).map(ControlError.tooOld) ?? .unreadable(error)
     }
   }
 }
@@ -150,7 +165,7 @@ extension ControlClient {
 extension Response {
   /// The status in this answer; anything else is thrown.
   package func statusReport() throws(ControlError) -> StatusReport {
-    if case .status(let report) = self { return report.withTiesBroken }
+    if case .status(let report) = self { return report }
     throw asError
   }
 

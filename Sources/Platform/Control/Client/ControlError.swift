@@ -20,6 +20,8 @@ package enum ControlError: Error, Hashable, Sendable {
   case truncated(path: String)
   /// The daemon's answer cannot be read.
   case unreadable(ProtocolError)
+  /// The daemon's release is too old for this program.
+  case tooOld(UnsupportedRelease)
   /// The daemon answered something else than was asked; carries what.
   case unexpected(String)
   /// The daemon refused, or failed.
@@ -32,7 +34,7 @@ extension ControlError {
     switch self {
     case .notRunning, .timeout, .truncated: true
     case .refused(let failure): failure.code == .busy
-    case .permissionDenied, .pathTooLong, .system, .unreadable, .unexpected: false
+    case .permissionDenied, .pathTooLong, .system, .unreadable, .tooOld, .unexpected: false
     }
   }
 }
@@ -53,6 +55,7 @@ extension ControlError: CustomStringConvertible {
     case .unreadable(.unsupportedVersion(let version)):
       "batond speaks protocol version \(version), this CLI speaks version \(ControlProtocol.version)"
     case .unreadable(let error): "cannot parse batond's response: \(error)"
+    case .tooOld(let release): release.problem
     case .unexpected(let what): "unexpected response from batond: \(what)"
     case .refused(let failure): failure.message
     }
@@ -74,6 +77,7 @@ extension ControlError: CustomStringConvertible {
     case .timeout: "it may be stopped or overloaded: check `systemctl status batond`"
     case .truncated: "it may have been stopped or restarted: try again"
     case .unreadable(.unsupportedVersion): "use the CLI of the same release as the daemon"
+    case .tooOld(let release): release.remedy
     case .refused(let failure): failure.hint
     case .system, .unreadable, .unexpected: nil
     }

@@ -17,10 +17,6 @@ extension ControlClient {
       // The first page is small, because only later pages are shortened if records name thousands of groups.
       let size: Int = next.before == nil ? 32 : ControlProtocol.pageSize
       let page: [EventRecord] = try events(limit: min(size, rest), matching: next)
-      if page.contains(where: { $0.position == next.before }) {
-        // 0.1.0 does not support paging.
-        return try events(limit: min(limit, ControlProtocol.maximumEventLimit), matching: filter)
-      }
       guard let first = page.first, positions.insert(first.position).inserted else { break }
       pages.append(page)
       next.before = first.position

@@ -2,7 +2,7 @@
 // would leave it wondering whether this version has the key at all.
 
 /// Wraps an optional property of a report so that nil is encoded as `null`; an absent key still reads as nil, so that
-/// reports of an older daemon can be read.
+/// the reports of the last release can be read after a key is added.
 @propertyWrapper
 package struct Nullable<Value: Codable & Hashable & Sendable>: Codable, Hashable, Sendable {
   /// The value, or nil for `null`.

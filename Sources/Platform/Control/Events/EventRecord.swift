@@ -68,8 +68,8 @@ package struct WhyReport: Codable, Hashable, Sendable {
   package var time: Timestamp
   /// The answer in one sentence.
   package var headline: String
-  /// Further notes on the state, one sentence each; nil from a daemon before 0.5.0.
-  @Nullable package var notes: [String]? = nil
+  /// Further notes on the state, one sentence each.
+  package var notes: [String] = []
   /// What led there, oldest first, as far as this incarnation of the agent knows.
   package var transitions: [EventRecord]
 

@@ -40,7 +40,7 @@ extension Metrics {
       [.init(value: $0.status.intervalMilliseconds / 1_000)]
     },
     Definition("baton_heartbeat_timeout_seconds", .gauge, "How long this node may be silent before its groups move.") {
-      $0.status.timeout.map { [.init(value: Double($0.milliseconds) / 1_000)] } ?? []
+      [.init(value: Double($0.status.timeout.milliseconds) / 1_000)]
     },
     Definition(
       "baton_heartbeat_timeout_lengthened",
@@ -48,19 +48,18 @@ extension Metrics {
       "Whether a stall has lengthened the timeout, for each cause.",
       labels: ["cause"]
     ) { stats in
-      guard let timeout: TimeoutReport = stats.status.timeout else { return [] }
-      return TimeoutReport.CauseKind.allCases.filter { $0 != .unknown }.map {
-        .init($0.rawValue, value: timeout.causeKind == $0)
+      TimeoutReport.CauseKind.allCases.filter { $0 != .unknown }.map {
+        .init($0.rawValue, value: stats.status.timeout.causeKind == $0)
       }
     },
     Definition("baton_loop_lateness_seconds", .histogram, "How late the timers of the heartbeat loop fired.") {
       [.init(spans: .init($0.lateness))]
     },
     Definition("baton_lapses_total", .counter, "Late wake-ups of the agent, by more than one heartbeat interval.") {
-      $0.status.lease.map { [.init(value: UInt64($0.timesLate))] } ?? []
+      [.init(value: UInt64($0.status.lease.timesLate))]
     },
     Definition("baton_journal_lost_total", .counter, "Events that could not be written to disk.") {
-      $0.status.journal.map { [.init(value: $0.lost)] } ?? []
+      [.init(value: $0.status.journal.lost)]
     },
     Definition(
       "baton_heartbeats_refused_total",
@@ -75,7 +74,7 @@ extension Metrics {
       "baton_lease_remaining_seconds",
       .gauge,
       "Time until the lease expires unless renewed. Absent while the node holds no VIP."
-    ) { $0.status.lease?.remainingMilliseconds.map { [.init(value: $0 / 1_000)] } ?? [] },
+    ) { $0.status.lease.remainingMilliseconds.map { [.init(value: $0 / 1_000)] } ?? [] },
     Definition("baton_gate_wanted", .gauge, "Whether the lease gate (self-fencing in nf_tables) is configured.") {
       $0.fencing.map { [.init(value: $0.gate != .off)] } ?? []
     },

@@ -64,14 +64,14 @@ extension Metrics {
 extension StatsReport {
   /// A sample of each virtual service.
   fileprivate func services(_ value: (ServiceReport) -> Int) -> [Metrics.Definition.Sample] {
-    (services ?? []).flatMap { group in
+    services.flatMap { group in
       group.services.map { .init(group.name, $0.name, value: Double(value($0))) }
     }
   }
 
   /// A sample of each server that has a value.
   fileprivate func servers(_ value: (ServerReport) -> Double?) -> [Metrics.Definition.Sample] {
-    (services ?? []).flatMap { group in
+    services.flatMap { group in
       group.services.flatMap { service in
         service.servers.compactMap { server in
           value(server).map { .init(group.name, service.name, server.name, value: $0) }

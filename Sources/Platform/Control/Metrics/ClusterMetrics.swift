@@ -3,7 +3,7 @@
 extension Metrics {
   static let ofCluster: [Definition] = [
     Definition("baton_peer_witness", .gauge, "Whether the peer is a witness.", labels: ["peer"]) {
-      $0.peers { peer in peer.role.map { .init(peer.name, value: $0 == .witness) } }
+      $0.peers { .init($0.name, value: $0.role == .witness) }
     },
     Definition(
       "baton_peer_hears_this_node",

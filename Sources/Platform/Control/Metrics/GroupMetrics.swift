@@ -27,7 +27,7 @@ extension Metrics {
       .gauge,
       "Whether the group's VIPs answer pings although this node receives no heartbeats from a master.",
       labels: ["group"]
-    ) { $0.groups { $0.heartbeatsBlocked == true ? 1 : 0 } },
+    ) { $0.groups { $0.heartbeatsBlocked ? 1 : 0 } },
     Definition(
       "baton_group_standbys",
       .gauge,
@@ -127,9 +127,9 @@ extension Metrics {
       "Provisional takeovers by this node: `returned` after a hiccup, `cut-off` if the master served on, or `final`.",
       labels: ["group", "outcome"]
     ) {
-      ($0.rideThroughs ?? []).flatMap {
+      $0.rideThroughs.flatMap {
         [
-          .init($0.group, "returned", value: $0.returned), .init($0.group, "cut-off", value: $0.cutOff ?? 0),
+          .init($0.group, "returned", value: $0.returned), .init($0.group, "cut-off", value: $0.cutOff),
           .init($0.group, "final", value: $0.final),
         ]
       }

@@ -25,7 +25,7 @@ extension Metrics {
       .gauge,
       "Whether the service turns the probe away because it is full.",
       labels: ["group", "probe"]
-    ) { $0.probes { $0.full == true ? 1 : 0 } },
+    ) { $0.probes { $0.full ? 1 : 0 } },
     Definition(
       "baton_probe_attempts_total",
       .counter,

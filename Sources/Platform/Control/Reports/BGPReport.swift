@@ -8,8 +8,8 @@ package struct BGPReport: Codable, Hashable, Sendable {
   @Nullable package var problem: String?
   /// One for each router, in the order of the configuration.
   package var sessions: [BGPSessionReport]
-  /// The value of the key `outbid`; nil from earlier releases.
-  @Nullable package var outbid: String? = nil
+  /// The value of the key `outbid`.
+  package var outbid: String = "med"
   /// The groups whose AS path this node has yet to prepend; nil without `outbid: as-path`.
   @Nullable package var plainPaths: [String]? = nil
 
@@ -56,8 +56,8 @@ package struct BGPSessionReport: Codable, Hashable, Sendable {
   @Nullable package var lastError: LastError? = nil
   /// How often it has been established.
   package var establishments: Int = 0
-  /// Whether it still runs with the settings from before a reload; nil from 0.2.0.
-  @Nullable package var awaitsReset: Bool? = nil
+  /// Whether it still runs with the settings from before a reload.
+  package var awaitsReset: Bool = false
 
   package init(peer: String, autonomousSystem: UInt32, state: State) {
     self.peer = peer

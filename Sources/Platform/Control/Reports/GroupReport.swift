@@ -79,16 +79,15 @@ package struct GroupReport: Codable, Hashable, Sendable {
   @Nullable package var hooks: [HookReport]?
   /// In percent; nil if not configured.
   @Nullable package var availabilityTarget: Double?
-  /// Whether the VIPs answer pings though no master is heard; nil from an agent that does not ping them.
-  @Nullable package var heartbeatsBlocked: Bool?
+  /// Whether the VIPs answer pings though no master is heard.
+  package var heartbeatsBlocked: Bool
   /// The MAC address of the unknown host to which the node leaves the VIPs, since it has heard no peer yet.
   @Nullable package var unknownHolder: String? = nil
   /// Its TCP connections; nil where they are not reset.
   @Nullable package var connections: ConnectionsReport?
   /// Its health port on the reporting node; nil where it has none.
   @Nullable package var healthPort: HealthPortReport? = nil
-  /// Nil from 0.1.0, which has only `failover`.
-  @Nullable package var mode: Mode? = nil
+  package var mode: Mode = .failover
   /// The move that waits for `baton handover`; nil when there is none.
   @Nullable package var pendingMove: PendingMoveReport? = nil
   /// Nil without such a list, and while each node follows its own file.
@@ -102,16 +101,16 @@ package struct GroupReport: Codable, Hashable, Sendable {
   /// Whether there have been several primaries for longer than a switchover takes.
   @Nullable package var primaryConflict: Bool? = nil
   @Nullable package var stopObstacle: StopObstacle? = nil
-  /// The configured `drain`, or 0; nil from a daemon before 0.3.0.
-  @Nullable package var drainMilliseconds: Int64? = nil
-  /// Nil without a manual handover, or if the master cannot track one: with VRRP, and before 0.4.0.
+  /// The configured `drain`, or 0.
+  package var drainMilliseconds: Int64 = 0
+  /// Nil without a manual handover, and with VRRP, where the master cannot track one.
   @Nullable package var manualHandover: ManualHandover? = nil
-  /// The failures that follow the VIP; nil from a daemon before 0.5.0.
-  @Nullable package var failurePatterns: [FailurePatternReport]? = nil
-  /// The VIP interfaces that the reporting node checks; nil from a daemon before 0.5.0.
-  @Nullable package var links: [LinkReport]? = nil
-  /// Empty while a host is known to serve the group; nil from a daemon before 0.5.0.
-  @Nullable package var obstacles: [ObstacleReport]? = nil
+  /// The failures that follow the VIP.
+  package var failurePatterns: [FailurePatternReport] = []
+  /// The VIP interfaces that the reporting node checks.
+  package var links: [LinkReport] = []
+  /// Empty while a host is known to serve the group.
+  package var obstacles: [ObstacleReport] = []
 
   package var isAnycast: Bool { mode == .anycast }
   /// The nodes that say they serve it.
@@ -140,7 +139,7 @@ package struct GroupReport: Codable, Hashable, Sendable {
     probes: [ProbeReport],
     hooks: [HookReport]? = nil,
     availabilityTarget: Double? = nil,
-    heartbeatsBlocked: Bool? = nil,
+    heartbeatsBlocked: Bool = false,
     connections: ConnectionsReport? = nil
   ) {
     self.connections = connections
@@ -177,8 +176,8 @@ package struct VirtualAddressReport: Codable, Hashable, Sendable {
   package var present: Bool
   /// The MAC address at which neighbours find it on whatever node; nil for that of the node's interface.
   @Nullable package var virtualMAC: String?
-  /// Whether the master's configuration lacks this VIP; nil from an agent that does not compare VIPs.
-  @Nullable package var unserved: Bool?
+  /// Whether the master's configuration lacks this VIP.
+  package var unserved: Bool
   /// Whether the reporting node announces it to at least one router; nil in a group without `bgp`.
   @Nullable package var announced: Bool? = nil
 
@@ -188,7 +187,7 @@ package struct VirtualAddressReport: Codable, Hashable, Sendable {
     interface: String,
     present: Bool,
     virtualMAC: String? = nil,
-    unserved: Bool? = nil
+    unserved: Bool = false
   ) {
     self.unserved = unserved
     self.virtualMAC = virtualMAC
@@ -250,7 +249,7 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var drainLoss: DrainLossReport? = nil
   /// Why it would not take the group over; nil for a master or a standby.
   @Nullable package var noStandbyReason: String? = nil
-  /// The hooks whose last run failed there; nil when it is not heard or does not say.
+  /// The hooks whose last run failed there; nil when it is not heard.
   @Nullable package var failedHooks: [String]? = nil
   /// Whether its provider fails; nil without `provider`, and when it is not heard.
   @Nullable package var providerFails: Bool? = nil
@@ -269,13 +268,15 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var otherRole: Role? = nil
   /// The node whose database was promoted after this node's; nil when none is known to.
   @Nullable package var supersededBy: String? = nil
-  /// Its place in the election order, from 1; nil if it could not hold the group, and from a daemon before 0.3.0.
+  /// Its place in the election order, from 1; nil if it could not hold the group.
   @Nullable package var rank: Int? = nil
   /// When the reporting node last knew it as master; nil while it is master, without a record, and with anycast.
   @Nullable package var lastServed: Timestamp? = nil
 
   /// How many VIPs clients could not reach on this node.
   var unreachable: Int { (lacking ?? 0) + (unrouted ?? 0) }
+  /// Sorts the best node first. VIPs and priority decide among those without a rank, such as replicas.
+  var order: (Int, Int, Int) { (rank ?? .max, unreachable, -(effectivePriority ?? 0)) }
 
   package init(
     node: String,

@@ -52,8 +52,8 @@ package struct RideThroughReport: Codable, Hashable, Sendable {
   @Nullable package var provisionalFor: String?
   /// The node that does not get the group back, since its agent has died three times in five minutes.
   @Nullable package var barred: String?
-  /// Whether the state hooks wait until the present takeover is final; nil from a daemon before 0.5.0.
-  @Nullable package var hooksWait: Bool?
+  /// Whether the state hooks wait until the present takeover is final.
+  package var hooksWait: Bool
 
   package init(limit: Duration, provisionalFor: String?, barred: String?, hooksWait: Bool = false) {
     limitMilliseconds = limit.nanoseconds / 1_000_000
@@ -71,13 +71,12 @@ package struct RideThroughStats: Codable, Hashable, Sendable {
   /// Hiccups that were ridden through.
   package var returned: UInt64
   /// Takeovers while this node was cut off, and the master went on serving.
-  @Nullable package var cutOff: UInt64? = nil
+  package var cutOff: UInt64
   /// Failovers.
   package var final: UInt64
 
   package init(group: String, returned: UInt64, cutOff: UInt64, final: UInt64) {
-    (self.group, self.returned, self.final) = (group, returned, final)
-    self.cutOff = cutOff
+    (self.group, self.returned, self.cutOff, self.final) = (group, returned, cutOff, final)
   }
 }
 
@@ -88,7 +87,7 @@ extension GroupReport {
     if let node = rideThrough.provisionalFor {
       let note: String =
         "the takeover is provisional: \(node) keeps its connections if it is back within \(rideThrough.limit.readable)"
-      return rideThrough.hooksWait == true ? [note, "the hooks wait until the takeover is final"] : [note]
+      return rideThrough.hooksWait ? [note, "the hooks wait until the takeover is final"] : [note]
     }
     guard let node = rideThrough.barred, wouldFailBack(to: node) else { return [] }
     return [

@@ -85,8 +85,8 @@ package struct ProbeReport: Codable, Hashable, Sendable {
   @Nullable package var excuse: ExcuseReport? = nil
   /// Its `when-full`; nil where `keep` is not allowed.
   @Nullable package var whenFull: WhenFull? = nil
-  /// Whether the service turns the probe away because it is full; nil from a daemon before 0.5.0.
-  @Nullable package var full: Bool? = nil
+  /// Whether the service turns the probe away because it is full.
+  package var full: Bool = false
 
   package init(
     name: String,

@@ -12,7 +12,7 @@ package struct UnappliedFile: Codable, Hashable, Sendable {
     case needsRestart
     /// It risks split brain or an outage, which a restart does not avoid.
     case unsafe
-    /// The daemon is of another release, and does not say.
+    /// A cause that only a later release knows.
     case unknown
 
     package static var standIn: Cause { .unknown }
@@ -48,7 +48,7 @@ package struct ReloadReport: Codable, Hashable, Sendable {
   package var refusals: [UnappliedFile]
   /// Every error of an invalid file, and the warnings about a file that was loaded.
   package var diagnostics: [String]
-  /// The settings that the reload changed, in words; nil if nothing was applied, or from a daemon before 0.3.0.
+  /// The settings that the reload changed, in words; nil if nothing was applied.
   @Nullable package var changes: [String]? = nil
 
   package static func summary(of changes: [String]) -> String {

@@ -31,10 +31,10 @@ package struct StatsReport: Codable, Hashable, Sendable {
   package var probes: [ProbeStats]
   /// The hooks of this node that have run.
   package var hooks: [HookStats]
-  /// The virtual services of this node; nil from an agent that knows of none.
-  @Nullable package var services: [ServicesOfGroup]?
-  /// The groups that have ride-through; nil from an agent before 0.3.0.
-  @Nullable package var rideThroughs: [RideThroughStats]? = nil
+  /// The virtual services of this node.
+  package var services: [ServicesOfGroup]
+  /// The groups that have ride-through.
+  package var rideThroughs: [RideThroughStats] = []
 
   package init(
     status: StatusReport,
@@ -50,7 +50,7 @@ package struct StatsReport: Codable, Hashable, Sendable {
     transitions: [TransitionStats],
     probes: [ProbeStats],
     hooks: [HookStats],
-    services: [ServicesOfGroup]? = nil
+    services: [ServicesOfGroup] = []
   ) {
     self.services = services
     self.status = status

@@ -24,32 +24,31 @@ package struct StatusReport: Codable, Hashable, Sendable {
   package var realtime: Bool
   /// Whether the node is in maintenance.
   package var maintenance: MaintenanceReport
-  /// What keeps this node from answering when it should not; nil from a version that had no lease.
-  @Nullable package var lease: LeaseReport?
+  /// What keeps this node from answering when it should not.
+  package var lease: LeaseReport
   /// Every node of the cluster, this one included, in the order of the configuration.
   package var nodes: [NodeReport]
   /// Every group, or the one asked for, in the order of the configuration.
   package var groups: [GroupReport]
   /// Heartbeats that were refused since the start, by cause.
   package var rejectedDatagrams: [String: UInt64]
-  /// How the journal on disk fares; nil from a version that had none.
-  @Nullable package var journal: JournalReport?
-  /// Whether this node takes the action token; nil from 0.1.0.
-  @Nullable package var actions: Bool? = nil
+  /// How the journal on disk fares.
+  package var journal = JournalReport()
+  /// Whether this node takes the action token.
+  package var actions: Bool = false
   /// Why the next start may not know of terms and maintenance, since they cannot be written down; nil while they can.
   @Nullable package var stateProblem: String?
-  /// The file that the configuration was loaded from; nil from a version that did not say.
+  /// The file that the configuration was loaded from; nil while the agent starts.
   @Nullable package var configurationFile: String? = nil
   /// The configuration or key file on disk, if it is not in force.
   @Nullable package var unappliedFile: UnappliedFile? = nil
   /// The sessions with this node's routers; nil where it has none.
   @Nullable package var bgp: BGPReport? = nil
-  /// Whether none of `groups` has a `stopObstacle`; nil from a daemon before 0.3.0.
-  @Nullable package var safeToStop: Bool? = nil
+  /// Whether none of `groups` has a `stopObstacle`.
+  package var safeToStop: Bool = false
   /// Set where four or more nodes leave `safety` to its default.
   @Nullable package var safetyProblem: String? = nil
-  /// Nil from a daemon before 0.4.0.
-  @Nullable package var timeout: TimeoutReport? = nil
+  package var timeout: TimeoutReport
 
   package init(
     time: Timestamp,
@@ -61,11 +60,11 @@ package struct StatusReport: Codable, Hashable, Sendable {
     intervalMilliseconds: Double,
     realtime: Bool,
     maintenance: MaintenanceReport,
-    lease: LeaseReport?,
+    timeout: TimeoutReport,
+    lease: LeaseReport,
     nodes: [NodeReport],
     groups: [GroupReport],
     rejectedDatagrams: [String: UInt64],
-    journal: JournalReport? = nil,
     stateProblem: String? = nil
   ) {
     schema = Self.currentSchema
@@ -78,11 +77,11 @@ package struct StatusReport: Codable, Hashable, Sendable {
     self.intervalMilliseconds = intervalMilliseconds
     self.realtime = realtime
     self.maintenance = maintenance
+    self.timeout = timeout
     self.lease = lease
     self.nodes = nodes
     self.groups = groups
     self.rejectedDatagrams = rejectedDatagrams
-    self.journal = journal
     self.stateProblem = stateProblem
   }
 }
@@ -165,19 +164,19 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var clockDriftPartsPerMillion: Double?
   /// The paths to it; none for the reporting node.
   package var paths: [PathReport]
-  /// What the reporting node's configuration makes of it; nil from an older agent.
-  @Nullable package var role: Role? = nil
+  /// What the reporting node's configuration makes of it.
+  package var role: Role = .node
   /// Whether it hears the reporting node; nil for that itself, and while nothing of it arrives.
   @Nullable package var hearsUs: Bool? = nil
   /// When its maintenance ends by itself; nil for never, or when that is not known.
   @Nullable package var maintenanceUntil: Timestamp? = nil
-  /// Whether it has refused its configuration file, and runs an older one; nil when it is not alive or does not say.
+  /// Whether it has refused its configuration file, and runs an older one; nil when it is not alive.
   @Nullable package var fileRefused: Bool? = nil
   /// The node that has replaced its file by a newer one; nil unless it is outdated.
   @Nullable package var fileReplacedOn: String? = nil
   /// The VIPs that the reporting node leaves alone because it is outdated; nil for none, and for a peer.
   @Nullable package var removedAddresses: [String]? = nil
-  /// The ids of its first `mostKeys` keys, in the order of its key file; nil likewise.
+  /// The ids of its first `mostKeys` keys, in the order of its key file; nil when it is not alive.
   @Nullable package var keyIDs: [Int]? = nil
   /// Those of them that have another secret on the reporting node; nil likewise.
   @Nullable package var conflictingKeyIDs: [Int]? = nil
@@ -185,7 +184,7 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var signingKeyID: Int? = nil
   /// The key for which heartbeats in its name are being refused; nil while it is alive or nothing arrives.
   @Nullable package var refusedKeyID: Int? = nil
-  /// How late its agent has been; nil when it is not alive or does not say.
+  /// How late its agent has been; nil when it is not alive.
   @Nullable package var lateness: LatenessReport? = nil
   /// The interfaces on which it answers ARP but no echo request; nil when there is none, or it is not alive.
   @Nullable package var unansweredEchoes: [String]? = nil

@@ -18,8 +18,6 @@ package enum ProgramFault: Hashable, Sendable {
         _ = try HelperLink.ask(.test(arguments: arguments, user: user))
         return nil
       } catch {
-        // A helper of an earlier release does not know the request.
-        if error.code == EPROTO { return nil }
         if let fault = ProgramFault(answer: error) { return fault }
         failure = error
       }

@@ -1,4 +1,4 @@
-// A drill's requests as lines of bash. Only the mark needs more of `baton` than 0.1.0 has.
+// A drill's requests as lines of bash.
 
 import Control
 import FoundationEssentials

@@ -63,14 +63,13 @@ struct TrialScript {
   /// Takes each group back once this node is fit for it.
   var handBack: String {
     let standby: String? = if case .handover(let standby) = trial.action { standby } else { nil }
-    let run = HandBackRun(
+    return HandBackRun(
       after: .drill,
       groups: trial.returning,
       rounds: Int(trial.returnTime.components.seconds),
       standby: standby,
       manual: trial.returning.filter { node.groups[$0]?.hasManualHandover == true }
-    )
-    return HiddenCommand.handBack(run, to: trial.master)
+    ).script
   }
 
   /// Waits until the kernel has removed the VIPs. If `ip` fails, it waits for their whole lifetime.

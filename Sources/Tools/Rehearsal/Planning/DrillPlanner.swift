@@ -138,21 +138,6 @@ struct DrillPlanner {
     return hooks.contains { configured?.hooks[$0] != nil || reported.contains($0.rawValue) }
   }
 
-  /// The holds that a return leaves if either node is older than 0.4.0. Status shows them only once a lower-ranked node
-  /// is master.
-  func heldFailbacks(after trial: Trial) -> [String] {
-    guard case .handover(let standby) = trial.action,
-      [standby, trial.master].contains(where: { view.nodes[$0]?.carriesHandovers != true })
-    else { return [] }
-    return groups.filter { $0.preempt && trial.groups.contains($0.name) }.compactMap { (group: GroupSettings) in
-      let lower: String = standbys(of: group).drop { $0 != standby }.dropFirst().joined(separator: " or ")
-      guard !lower.isEmpty else { return nil }
-      return
-        "\(standby) will not take \(group.name) from a healthy \(lower) until it has been master again or its batond "
-        + "restarts. It still takes over after a failure, so you need not do anything."
-    }
-  }
-
   func hasPrograms(_ group: GroupSettings) -> Bool {
     versions(of: group).contains { !$0.hooks.isEmpty || $0.delivery.provider != nil }
       || nodes.contains { view[$0, group.name]?.hooks.isEmpty == false }

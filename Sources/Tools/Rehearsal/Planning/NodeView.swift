@@ -38,24 +38,21 @@ struct NodeView: Sendable {
   var agent: Int?
   var guardian: Int?
   var addressLifetimeSeconds = 0
-  /// The timeout in force; nil before 0.4.0.
+  /// The timeout in force.
   var timeout: Duration?
   var groups: [String: Group] = [:]
-
-  /// Whether it carries a manual handover as master. That came with the same release as the report of the timeout.
-  var carriesHandovers: Bool { timeout != nil }
 }
 
 extension NodeView {
   init(_ status: StatusReport) {
-    self.init(time: status.time, agent: status.lease?.agent, guardian: status.lease?.guardian)
+    self.init(time: status.time, agent: status.lease.agent, guardian: status.lease.guardian)
     fingerprint = status.configuration
     // A probe that leaves its node eligible may be a preference flag, which must not prevent a drill.
     let tolerated = Set(status.groups.flatMap(\.serviceWarnings).map(\.text))
     problems = status.findings.filter { $0.severity > .notice && !tolerated.contains($0.text) }.map(\.line)
-    addressLifetimeSeconds = status.lease?.addressLifetimeSeconds ?? 0
-    timeout = status.timeout.map { Duration.milliseconds($0.milliseconds) }
-    for group in status.withStopVerdict.groups {
+    addressLifetimeSeconds = status.lease.addressLifetimeSeconds
+    timeout = .milliseconds(status.timeout.milliseconds)
+    for group in status.groups {
       let hooks: [HookReport] = group.hooks ?? []
       let runsHook: Bool = hooks.contains { $0.runningSince != nil || $0.waiting > 0 }
       let drain: DrainingReport? = group.member(status.node)?.draining

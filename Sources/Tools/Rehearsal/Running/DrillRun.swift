@@ -110,9 +110,6 @@ package struct DrillRun {
       if runner.isClientLost {
         report.notMeasured.append("the outage of \(quoted(trial.description)), which only another host can measure")
       }
-      if report.steps.suffix(2).allSatisfy({ !$0.successors.isEmpty }) {
-        report.notes += planner.heldFailbacks(after: trial)
-      }
     }
   }
 

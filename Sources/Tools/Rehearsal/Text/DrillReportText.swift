@@ -11,12 +11,12 @@ extension DrillReport {
         "A hung connection was broken and not reset: check `reset-connections`, and the new master's output firewall."
       )
     }
-    lines += (result == .passed ? passedVerdict : failedVerdict) + notes
+    lines += result == .passed ? passedVerdict : failedVerdict
     guard leftovers.isEmpty else { return lines + ["Not as the drill found it:"] + leftovers.map { "  " + $0 } }
     return lines + [
       steps.isEmpty
         ? "Nothing was changed."
-        : "Groups, services and failback are \(notes.isEmpty ? "" : "otherwise ")as the drill found them."
+        : "Groups, services and failback are as the drill found them."
     ]
   }
 

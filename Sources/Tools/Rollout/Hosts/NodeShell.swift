@@ -17,8 +17,7 @@ package struct NodeShell {
     -> [NodeShell]
   {
     let fleet = Fleet(console, options)
-    let cluster: ClusterState = try fleet.survey(for: file)
-    try fleet.checkNames(in: file)
+    let cluster: ClusterState = try fleet.open(file)
     var shells: [NodeShell] = []
     for (node, state) in cluster.hosts.sorted(by: { $0.key < $1.key }) {
       guard state.daemon != nil else {

@@ -8,6 +8,8 @@ package protocol RemoteHost: AnyObject {
   /// Takes the lock against other runs, for as long as the connection lasts. Returns who has it instead, or nil.
   func lock(for owner: String) throws(RolloutError) -> String?
   func hostName() throws(RolloutError) -> String
+  /// The release that is installed, and that a stopped daemon would start as; nil without one.
+  func version() throws(RolloutError) -> String?
   /// The host's address at which ssh has arrived, if known.
   var serverAddress: IPAddress? { get }
   /// Has the host undo the next step if the connection ends before `disarmUndo`.
@@ -24,7 +26,7 @@ package protocol RemoteHost: AnyObject {
   func missing(_ paths: [String]) throws(RolloutError) -> [String]
   /// Runs the host's own `baton check` on a file as if it were installed at `place`.
   func check(_ bytes: [UInt8], at place: DaemonLocation, withKey: Bool) throws(RolloutError) -> HostAnswer
-  /// The harm that a file would do there; nil if the host's `baton` is too old to tell, or finds the file invalid.
+  /// The harm that a file would do there; nil if the host's `baton` finds the file invalid.
   ///
   /// - Parameter addresses: The VIPs for which no other host may answer.
   func hazards(of bytes: [UInt8], at place: DaemonLocation, asking addresses: [String]) throws(RolloutError)
@@ -32,13 +34,12 @@ package protocol RemoteHost: AnyObject {
 
   /// Nil if no daemon runs there.
   func daemon(at place: DaemonLocation) throws(RolloutError) -> DaemonState?
-  /// Has the daemon compare its files with what it runs, and returns the paths of those that differ. Needs 0.2.0.
+  /// Has the daemon compare its files with what it runs, and returns the paths of those that differ.
   func unappliedFiles(at place: DaemonLocation) throws(RolloutError) -> [String]
   /// Has the daemon try a probe once.
   func probe(_ name: String, of group: String, at place: DaemonLocation) throws(RolloutError) -> HostAnswer
   /// Has a group handed over to this host's node.
   func take(_ group: String, at place: DaemonLocation) throws(RolloutError) -> HostAnswer
-  func canReload(_ place: DaemonLocation) throws(RolloutError) -> Bool
   func order(_ order: ServiceOrder, at place: DaemonLocation) throws(RolloutError) -> HostAnswer
   /// What the daemon has logged since the last order.
   func log(at place: DaemonLocation) throws(RolloutError) -> [String]

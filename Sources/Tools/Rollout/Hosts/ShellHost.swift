@@ -1,4 +1,4 @@
-// A host's requests as lines of bash. They use coreutils, find and systemctl, and need no more of `baton` than 0.1.0 has.
+// A host's requests as lines of bash. They use coreutils, find, systemctl and a `baton` of any supported release.
 
 import Base
 import ConfigFile
@@ -13,7 +13,6 @@ final class ShellHost: RemoteHost {
   /// Exit statuses of `baton`. The scripts below also use `absent` for a missing file.
   private static let absent = 3
   private static let invalidFile = 5
-  private static let unknownCommand = 64
 
   init(node: String, _ session: ShellSession) {
     self.node = node
@@ -46,6 +45,10 @@ final class ShellHost: RemoteHost {
   }
 
   func hostName() throws(RolloutError) -> String { try answer(["uname -n"]).lines.first ?? "" }
+
+  func version() throws(RolloutError) -> String? {
+    try answer(["baton --version 2>/dev/null"]).lines.first?.split(separator: " ").dropFirst().first.map(String.init)
+  }
 
   var serverAddress: IPAddress? { session.serverAddress }
   var clientAddress: IPAddress? { session.clientAddress }
@@ -148,7 +151,7 @@ final class ShellHost: RemoteHost {
       ],
       [trial, Data(bytes).base64EncodedString()] + addresses
     )
-    if [Self.invalidFile, Self.unknownCommand].contains(status) { return nil }
+    if status == Self.invalidFile { return nil }
     guard status == 0 else { throw failure("check the file", output) }
     // Lines that do not decode are skipped, because a later release may know more kinds of hazards.
     return output.split(separator: UInt8(ascii: "\n")).compactMap { (line: ArraySlice<UInt8>) -> HazardReport? in
@@ -172,6 +175,7 @@ final class ShellHost: RemoteHost {
     let events: ArraySlice<UInt8> = output.prefix { $0 != 0 }
     let rest: [UInt8] = Array(output.dropFirst(events.count + 1))
     guard let report = try? JSONDecoder().decode(StatusReport.self, from: Data(rest)) else {
+      if let release = UnsupportedRelease(status: rest) { throw RolloutError(release) }
       throw failure("read the status", Array(rest.prefix(1000)))
     }
     let records: [EventRecord] = events.split(separator: UInt8(ascii: "\n")).compactMap {
@@ -185,7 +189,6 @@ final class ShellHost: RemoteHost {
       [#"baton reload --check --json --runtime-directory "$1" 2>/dev/null"#],
       [place.runtimeDirectory]
     ).output
-    // After a downgrade, the host's `baton` may be too old to ask.
     return (try? JSONDecoder().decode(ReloadReport.self, from: Data(output)))?.refusals.map(\.path) ?? []
   }
 
@@ -197,20 +200,13 @@ final class ShellHost: RemoteHost {
     try answer([#"baton handover --runtime-directory "$1" --to "$2" -- "$3""#], [place.runtimeDirectory, node, group])
   }
 
-  func canReload(_ place: DaemonLocation) throws(RolloutError) -> Bool {
-    try answer([#"systemctl show --property=CanReload "$1""#], [place.unit]).lines.contains("CanReload=yes")
-  }
-
   func order(_ order: ServiceOrder, at place: DaemonLocation) throws(RolloutError) -> HostAnswer {
     let enable: String = #"systemctl --quiet enable "$1""#
     let disable: String = #"systemctl --quiet disable --now "$1""#
     let script: [String] =
       switch (order, place.isWitness) {
-      // `systemctl reload` also reloads a witness's other clusters, so it is used only where `baton` lacks `reload`.
-      case (.reload, _):
-        [
-          #"case $(baton --help) in *$'\n  reload '*) baton reload --runtime-directory "$3" ;; *) systemctl reload "$1" ;; esac"#
-        ]
+      // `systemctl reload` would also reload a witness's other clusters.
+      case (.reload, _): [#"baton reload --runtime-directory "$3""#]
       case (.restart, _): [#"systemctl restart "$1""#]
       // The daemon is restarted, because it may already be running and waiting for a file that names its host.
       case (.start, false): [enable, #"systemctl restart "$1""#]

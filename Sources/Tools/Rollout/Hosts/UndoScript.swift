@@ -21,9 +21,8 @@ enum UndoScript {
   static let disarm: [String] = [#"rm -f "$lock.undo""#]
 
   /// Repeats the manual handovers by which the node had its groups.
-  private static func handBack(_ groups: [String], to node: String) -> String {
-    groups.map { HiddenCommand.handBack(HandBackRun(after: .apply, groups: [$0], rounds: 30), to: node) }
-      .joined(separator: "\n")
+  private static func handBack(_ groups: [String]) -> String {
+    groups.map { HandBackRun(after: .apply, groups: [$0], rounds: 30).script }.joined(separator: "\n")
   }
 
   static func text(of undo: Undo) -> String {
@@ -43,16 +42,12 @@ enum UndoScript {
         mv -fT "$new" "$2"
       }
       load() {
-        case $order:$(baton --help) in
-          restart:*) systemctl try-restart $unit ;;
-          *$'\n  reload '*) baton reload >/dev/null 2>&1 ;;
-          *) systemctl reload $unit && sleep 2 ;;
-        esac
+        if [ $order = restart ]; then systemctl try-restart $unit; else baton reload >/dev/null 2>&1; fi
       }
       [ "$(base64 -w 0 "$file")" = "$written" ] || exit 0
       may_stop() {
         baton reload --check >/dev/null 2>&1 || true
-      \#(HiddenCommand.safeToStop)
+        baton safe-to-stop 2>/dev/null
       }
       # The daemon judges a stop by the file on disk, which the check above has it read.
       [ $order = stop ] || put "$old" "$file"
@@ -68,7 +63,7 @@ enum UndoScript {
         sleep 0.1
         put "$old" "$record"
         [ "$disk" = "$old" ] || put "$disk" "$file"
-      \#(handBack(undo.handedOver, to: undo.node))
+      \#(handBack(undo.handedOver))
       fi
       echo "the unconfirmed step of baton apply is undone"
       """#

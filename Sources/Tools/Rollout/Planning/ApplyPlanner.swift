@@ -106,12 +106,7 @@ struct ApplyPlanner {
     if isCurrent, key == nil, host.disk?.file.bytes == file.bytes(for: host) { return nil }
     // After an edit on every host, only the daemon knows what it runs.
     let asksForRestart: Bool = host.daemon?.needsRestart == true && host.disk?.content?.shared == file.shared
-    var step = Step(
-      host: host,
-      action: host.canReload && !asksForRestart ? .reload : .restart,
-      file: file,
-      key: key
-    )
+    var step = Step(host: host, action: asksForRestart ? .restart : .reload, file: file, key: key)
     if let old = try inForce[host.node]?.configuration(of: host.node) {
       let new: NodeConfiguration = try file.configuration(of: host.node)
       let causes: [String] = ConfigurationChange(from: old, to: new).needingRestart

@@ -1,4 +1,4 @@
-// The part of a daemon's status that a rollout needs. Even 0.1.0 reports all fields that are not optional.
+// The part of a daemon's status that a rollout needs.
 
 import Base
 import Control
@@ -59,15 +59,15 @@ package struct DaemonState: Hashable, Sendable {
   var groups: [String: Group]
   /// Whether the daemon reports that the file on disk needs a restart.
   var needsRestart = false
-  /// The path of its configuration; nil from 0.1.0, which cannot compare its files either.
+  /// The path of its configuration.
   var configurationFile: String?
-  var version = "\(Version.current)"
   /// Its BGP sessions, by their peers.
   var sessions: [String: BGPSessionReport] = [:]
   /// The interface of each configured VIP.
   var addresses: [String: String] = [:]
   /// For each outdated node, the node that has replaced its file.
   var replacedFiles: [String: String] = [:]
+  var unsupportedPeers: [UnsupportedRelease] = []
 
   /// The groups that this node has by a manual handover.
   var handedOver: [String] { groups.filter { $0.value.master == node && $0.value.hasManualHandover }.keys.sorted() }
@@ -90,8 +90,8 @@ extension DaemonState {
     loaded = events.filter { $0.level == .info }.map(\.time).reduce(started, max)
     peers = [:]
     groups = [:]
-    version = report.version
     configurationFile = report.configurationFile
+    unsupportedPeers = report.unsupportedPeers
     needsRestart = report.unappliedFile?.cause == .needsRestart
     for session in report.bgp?.sessions ?? [] { sessions[session.peer] = session }
     for member in report.nodes { replacedFiles[member.name] = member.fileReplacedOn }
@@ -105,9 +105,9 @@ extension DaemonState {
         isInMaintenance: other.maintenance
       )
     }
-    for group in report.withStopVerdict.groups {
+    for group in report.groups {
       let successor: GroupNodeReport? = group.successor(afterStopOf: report.node)
-      let patterns: [FailurePatternReport] = group.failurePatterns ?? []
+      let patterns: [FailurePatternReport] = group.failurePatterns
       groups[group.name] = Group(
         master: group.master,
         isEligible: group.member(report.node)?.eligible,

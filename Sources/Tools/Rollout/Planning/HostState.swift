@@ -80,8 +80,6 @@ struct HostState: Sendable {
   let node: String
   let hostName: String
   let place: DaemonLocation
-  /// Whether its unit can be reloaded. The unit of an older witness cannot.
-  var canReload: Bool = true
   /// Nil unless the node runs.
   var daemon: DaemonState?
   /// The files that the daemon says it does not run.
@@ -97,7 +95,7 @@ struct HostState: Sendable {
   func hasLoaded(_ file: HostFile) -> Bool { daemon.map { file.changed <= $0.loaded } ?? false }
 
   /// Whether the file on disk is the one in force. The file's time is compared too, because the daemon ignores a
-  /// changed comment, and a daemon of 0.1.0 does not compare its files.
+  /// changed comment.
   var isCurrent: Bool {
     guard let disk, let daemon, !unapplied.contains(where: { $0 == daemon.configurationFile }) else { return false }
     return hasLoaded(disk.file) && disk.content?.fingerprint == daemon.fingerprint

@@ -38,7 +38,7 @@ struct RotationPlanner {
   }
 
   private func step(_ host: HostState, _ bytes: [UInt8]) -> Step {
-    let action: Step.Action = host.daemon == nil ? .write : host.canReload ? .reload : .restart
+    let action: Step.Action = host.daemon == nil ? .write : .reload
     return Step(host: host, action: action, key: Step.Key(path: host.place.keyPath(file.keyFile), bytes: bytes))
   }
 

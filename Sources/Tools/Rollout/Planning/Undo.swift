@@ -13,7 +13,6 @@ package struct Undo: Sendable {
   let former: (inForce: [UInt8], disk: [UInt8])?
   /// Whether the host first makes sure that every group stays up without it.
   let needsStandby: Bool
-  let node: String
   /// The groups that the node had by a manual handover, and takes back with the former file.
   let handedOver: [String]
 
@@ -22,7 +21,7 @@ package struct Undo: Sendable {
   init?(_ step: Step, in cluster: ClusterState) {
     guard !step.host.place.isWitness, let file = step.file, !file.isIntermediate else { return nil }
     (place, written) = (step.host.place, file.bytes(for: step.host))
-    (node, handedOver) = (step.node, step.host.daemon?.handedOver ?? [])
+    handedOver = step.host.daemon?.handedOver ?? []
     switch step.action {
     case .stop, .write: return nil
     case .start: (order, former, needsStandby) = (.stop, nil, !cluster.running.isEmpty)

@@ -33,7 +33,7 @@ struct StepVerification {
   /// A session has not tried its new settings before its reset.
   private func pendingReset(of daemon: DaemonState) -> String? {
     guard keepsEligibility else { return nil }
-    let peer: String? = daemon.sessions.filter { $0.value.awaitsReset == true }.keys.min()
+    let peer: String? = daemon.sessions.filter(\.value.awaitsReset).keys.min()
     return peer.map { printable("\(step.node) has yet to reset its BGP session with \($0)") }
   }
 

@@ -56,16 +56,13 @@ package struct ApplyRun {
   }
 
   private func survey() throws(RolloutError) -> ClusterState {
-    let cluster: ClusterState
     do throws(RolloutError) {
-      cluster = try fleet.survey(for: target)
+      return try fleet.open(target)
     } catch {
       guard error.kind == .unreachable else { throw error }
       let hint: String = "nothing was changed; --skip NODE goes on without a host that is down"
       throw error.with(hint: [hint, error.hint].compactMap(\.self).joined(separator: "; "))
     }
-    try fleet.checkNames(in: target)
-    return cluster
   }
 
   // MARK: Before the first change

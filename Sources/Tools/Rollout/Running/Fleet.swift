@@ -2,6 +2,7 @@
 
 import Base
 import ConfigFile
+import Control
 import Settings
 import System
 
@@ -25,6 +26,15 @@ final class Fleet {
   func host(_ node: String) throws(RolloutError) -> any RemoteHost {
     guard let host = byNode[node] else { throw RolloutError(.unreachable, "there is no connection to \(node)") }
     return host
+  }
+
+  /// The first survey of a run. It refuses what a later one must accept, so that a rollback can go on.
+  func open(_ target: ClusterFile) throws(RolloutError) -> ClusterState {
+    let cluster: ClusterState = try survey(for: target)
+    try checkNames(in: target)
+    let peers: [UnsupportedRelease] = cluster.running.flatMap { $0.daemon?.unsupportedPeers ?? [] }
+    if let error = RolloutError.combining(peers.uniqued().map { RolloutError($0) }) { throw error }
+    return cluster
   }
 
   /// Reads the state of the file's nodes, of their daemons' peers, and of all nodes that this run has connected to before.
@@ -57,8 +67,8 @@ final class Fleet {
     return ClusterState(try withKeys(states, target))
   }
 
-  /// To be called after the first survey, which has found the nodes that leave.
-  func checkNames(in target: ClusterFile) throws(RolloutError) {
+  /// Needs a survey, which finds the nodes that leave.
+  private func checkNames(in target: ClusterFile) throws(RolloutError) {
     let known: Set<String> = target.names.union(byNode.keys).union(lost)
     if let unknown = options.named.union(options.skipped).subtracting(known).min() {
       throw RolloutError(.failed, "there is no node \(quoted(unknown))", hint: "the nodes are \(listed(known))")
@@ -130,6 +140,9 @@ private struct HostSurvey {
   private var cluster: String { target.settings.cluster }
 
   func state() throws(RolloutError) -> HostState {
+    if let version = try host.version(), let release = UnsupportedRelease(node: node, version: version) {
+      throw RolloutError(release)
+    }
     let (witness, foreignKeyPaths) = try witnessPlace()
     let (server, voter): (DaemonState?, DaemonState?) = (try host.daemon(at: .server), try host.daemon(at: witness))
     let isOwn = { (daemon: DaemonState?) -> Bool in daemon?.cluster == cluster && daemon?.node == node }
@@ -141,9 +154,8 @@ private struct HostSurvey {
     // If the host of a leaving node now runs another node, its files and daemon must be left alone.
     guard daemon == nil || isOwn(daemon) || target.names.contains(node) else { return state }
     state.daemon = isOwn(daemon) ? daemon : nil
-    if isWitness { state.canReload = try host.canReload(place) }
     state.disk = try host.read(place.path).map(StoredConfiguration.init)
-    if state.daemon?.configurationFile != nil { state.unapplied = try host.unappliedFiles(at: place) }
+    if state.daemon != nil { state.unapplied = try host.unappliedFiles(at: place) }
     state.record = try host.read(place.recordPath).map(StoredConfiguration.init)
     state.foreignKeyPaths = isWitness ? foreignKeyPaths : []
     // A host that has left may serve another cluster by now.

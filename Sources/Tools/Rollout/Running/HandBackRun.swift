@@ -1,5 +1,6 @@
 // Carries out the decisions of `HandBack` on the node that is to get its groups back.
 
+import Base
 import Control
 
 /// The requests that a hand-back makes of the local daemon.
@@ -30,6 +31,16 @@ package struct HandBackRun: Hashable, Sendable {
     manual: [String] = []
   ) {
     (self.occasion, self.groups, self.rounds, self.standby, self.manual) = (occasion, groups, rounds, standby, manual)
+  }
+
+  /// A line of bash that carries this out on the node, for the units that undo a step there.
+  package var script: String {
+    let options: [String] =
+      ["--after=\(occasion.rawValue)", "--rounds=\(rounds)"] + (standby.map { ["--from=\($0)"] } ?? [])
+      + manual.map { "--manual=\($0)" }
+    let words: String = (options + ["--"] + groups).map { shellWord($0) }.joined(separator: " ")
+    return
+      #"baton hand-back \#(words) 2>/dev/null || echo "baton hand-back has ended with status $?; see \`baton status\`""#
   }
 
   package func run(on daemon: some HandBackDaemon, pause: () -> Void, say: (String) -> Void) {

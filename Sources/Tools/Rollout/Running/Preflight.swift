@@ -25,9 +25,6 @@ struct Preflight {
       var warnings: [String] = answer.isSuccess ? others : []
       var blocking: [String] = answer.isSuccess ? [] : others
       if isForced { warnings += dangerous } else { blocking += dangerous }
-      if hazards[node] == nil, target.names.contains(node), answer.isSuccess {
-        warnings.append("its Baton is too old to stop a harmful change, or to look whether a VIP is in use")
-      }
       if !warnings.isEmpty { (warnings.map { "\(node): \($0)" } + [""]).forEach(console.say) }
       if !answer.isSuccess || !blocking.isEmpty { refusing.append(node) }
       obstacles += blocking.map { "\(node): \($0)" }
@@ -46,7 +43,7 @@ struct Preflight {
     )
   }
 
-  /// The texts by node, without an entry for a host that cannot tell, and the VIPs that a stray one replaces.
+  /// The texts by node, without an entry for a host that finds the file invalid, and the VIPs that a stray one replaces.
   private func introducedHazards() throws(RolloutError) -> ([String: [String]], Set<String>) {
     let known = Set<String>(cluster.running.compactMap(\.daemon).flatMap(\.addresses.keys))
     let new: [String] = target.addresses.filter { !known.contains($0) }

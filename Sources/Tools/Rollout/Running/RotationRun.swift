@@ -17,8 +17,7 @@ package struct RotationRun {
   }
 
   package func run() throws(RolloutError) {
-    let cluster: ClusterState = try fleet.survey(for: file)
-    try fleet.checkNames(in: file)
+    let cluster: ClusterState = try fleet.open(file)
     var generator = KernelRandomness()
     let (rounds, id): ([Round], UInt8) = try RotationPlanner(cluster: cluster, file: file).plan(using: &generator)
     PlanText(cluster: cluster, rounds: rounds).steps.forEach(console.say)
@@ -41,7 +40,6 @@ package struct RotationRun {
         console.say("  \(step.text)")
         do throws(RolloutError) {
           try runner.perform(step)
-          if step.action != .reload { try runner.restoreHandovers(to: step.host) }
         } catch {
           failure.details.append(error.message)
         }

@@ -35,7 +35,7 @@ struct StepRunner {
   var isRollback: Bool = false
   var keyAccess: FileAccess = .rootOnly
 
-  /// A daemon gives up reading its files after this time, and a daemon of 0.1.0 does not report a refusal.
+  /// A daemon gives up reading its files after this time.
   private static let loadTimeout: Duration = .seconds(10)
   /// A changed probe that fails this many times in a row fails the step.
   private static let probeAttempts: Int = 3
@@ -159,9 +159,7 @@ struct StepRunner {
     do throws(RolloutError) {
       try activate(step, verification, after: earlier)
       // A node that is started with an earlier file counts as outdated until a reload shows that the file is meant.
-      if step.action != .reload, step.file != nil, step.host.canReload,
-        try host.daemon(at: place)?.replacedFiles[step.node] != nil
-      {
+      if step.action != .reload, step.file != nil, try host.daemon(at: place)?.replacedFiles[step.node] != nil {
         _ = try host.order(.reload, at: place)
       }
     } catch {

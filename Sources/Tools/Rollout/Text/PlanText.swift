@@ -159,7 +159,7 @@ struct PlanText {
     if isHandedOver, !staysHandedOver, let best = ranking.first, best != master {
       return "\(group.name) moves from \(master) to \(best): other priorities end the manual handover"
     }
-    // A node that already outranked the master has not preempted it, as after a handover by an earlier release.
+    // A node that already outranked the master has not preempted it, as after a handover under VRRP.
     let formerlyBetter: ArraySlice<String> = Self.ranking(former, old).prefix { $0 != master }
     if group.preempt, !staysHandedOver, let best = ranking.first, best != master,
       starting.contains(best) || !formerlyBetter.contains(best)

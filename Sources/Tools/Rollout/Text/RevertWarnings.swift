@@ -3,7 +3,7 @@
 extension ClusterState {
   func revertWarnings(for target: ClusterFile) -> [String] {
     running.compactMap { (host: HostState) -> String? in
-      // A node of an earlier release does not know that it is outdated, so all reports are searched.
+      // The node itself may not have learnt that it is outdated, so all reports are searched.
       let replacers: [String] = running.compactMap { $0.daemon?.replacedFiles[host.node] }
       // An edit of the outdated file undoes the change as well.
       let own: [String?] = [host.daemon?.fingerprint, host.disk?.content?.fingerprint]

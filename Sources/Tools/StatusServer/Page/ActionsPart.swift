@@ -10,7 +10,7 @@ struct ActionsPart {
   let isStale: Bool
 
   var html: HTML {
-    guard status.actions == true, !isStale else { return "<section id=\"actions\" hidden></section>" }
+    guard status.actions, !isStale else { return "<section id=\"actions\" hidden></section>" }
     return """
       <section id="actions" aria-labelledby="actions-title"><h2 id="actions-title">Actions</h2>\
       <ul>\(maintenance)\(status.groups.flatMap(handovers))\(drains)</ul></section>

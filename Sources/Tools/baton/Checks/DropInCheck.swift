@@ -1,4 +1,4 @@
-// Up to release 0.2.0 scripts ran in baton-helper.service, so operators' drop-ins for that unit were meant for them.
+// Scripts run in baton-scripts.service, so a drop-in for baton-helper.service that was meant for them has no effect on them.
 
 import System
 

@@ -35,9 +35,10 @@ struct DaemonOptions: ParsableArguments {
     do throws(ControlError) {
       return try body(client)
     } catch {
-      let cause = SilentDaemon(error)
+      let failure: ControlError = client.cause(of: error)
+      let cause = SilentDaemon(failure)
       Terminal.complain(cause.text, hint: cause.hint)
-      throw Exit.code(for: error)
+      throw Exit.code(for: failure)
     }
   }
 

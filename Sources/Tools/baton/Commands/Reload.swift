@@ -4,6 +4,7 @@ import ArgumentParser
 import ConfigFile
 import Control
 import Glibc
+import System
 
 struct Reload: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -40,15 +41,25 @@ struct Reload: ParsableCommand {
     do throws(ControlError) {
       return try client.reload(check: check, all: !daemon.selectsCluster)
     } catch {
-      switch error {
-      case .refused(let failure) where failure.code == .unknownCommand:
-        return try SignalledReload(client: client).ofFormerRelease(check: check)
-      case .notRunning where !check:
-        guard SignalledReload(client: client).wakeStartingDaemon() else { throw error }
-        return try client.reload()
-      default: throw error
-      }
+      guard case .notRunning = error, !check, wakeStartingDaemon(client) else { throw error }
+      return try client.reload()
     }
+  }
+
+  /// Has a daemon that waits for its host name read its file again, and says whether it then starts. It has neither a
+  /// control socket nor a PID file, so this works only for `systemctl reload`, which names the process.
+  private func wakeStartingDaemon(_ client: ControlClient) -> Bool {
+    // The PID may be stale, or from another PID namespace.
+    guard let process = getenv("MAINPID").flatMap({ pid_t(String(cString: $0)) }), process > 0,
+      RunningProcess.with(id: process)?.name == "baton-guardian", kill(process, SIGHUP) == 0
+    else { return false }
+    // A start takes milliseconds, and a daemon that goes on waiting gives no sign.
+    let end: ContinuousClock.Instant = .now + .seconds(5)
+    while (try? client.status()) == nil {
+      guard .now < end else { return false }
+      usleep(50_000)
+    }
+    return true
   }
 
   private func print(_ report: ReloadReport) {

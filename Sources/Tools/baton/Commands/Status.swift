@@ -74,9 +74,9 @@ struct Status: ParsableCommand {
 
   private func printReport(_ report: StatusReport, pretty: Bool) throws(ControlError) {
     if group == nil {
-      try printJSON(report.withStopVerdict, pretty: pretty)
+      try printJSON(report, pretty: pretty)
     } else {
-      try printJSON(try single(report.withStopVerdict), pretty: pretty)
+      try printJSON(try single(report), pretty: pretty)
     }
   }
 

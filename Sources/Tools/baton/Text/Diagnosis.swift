@@ -46,7 +46,7 @@ struct Diagnosis {
       switch finding.severity {
       case .notice: add(.notice, finding.line)
       // A disk that works again leaves nothing to repair.
-      case .warning where status.journal?.problem == nil && finding.text == status.journal?.note:
+      case .warning where status.journal.problem == nil && finding.text == status.journal.note:
         add(.notice, finding.line)
       case .warning: add(.warning, finding.line)
       case .exposed: add(.bad, finding.line, "`baton status` shows what keeps the other nodes from serving")

@@ -29,7 +29,7 @@ enum Exit {
     case .notRunning: notRunning
     case .permissionDenied: notPermitted
     case .refused(let failure): failure.code == .notPermitted ? notPermitted : failed
-    case .timeout, .truncated, .unreadable, .unexpected: noAnswer
+    case .timeout, .truncated, .unreadable, .tooOld, .unexpected: noAnswer
     case .pathTooLong, .system: failed
     }
   }

@@ -192,7 +192,7 @@ func whyText(_ report: WhyReport, outage: OutageHeadline? = nil, on canvas: Canv
   let obstacles: [String] = [report.group].obstacleLines
   var lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) }
   lines += obstacles.isEmpty ? [canvas.paint(report.headline, .title)] : obstacles
-  lines += report.notes ?? []
+  lines += report.notes
   let events: [EventRecord] = report.sinceLastMove
   var table = Table("TIME", "EVENT")
   for event in events { table.add(Cell("\(event.time)", .faint), Cell(event.message, event.level.style)) }

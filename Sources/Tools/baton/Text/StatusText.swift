@@ -49,7 +49,8 @@ private func opening(_ report: StatusReport, _ headline: Headline, verbose: Bool
   lines += report.groups.obstacleLines
   if report.isOfWitness {
     lines.append(canvas.paint("witness: votes, but holds no VIPs", .faint))
-  } else if verbose, let lease = report.lease {
+  } else if verbose {
+    let lease: LeaseReport = report.lease
     let rest = lease.remainingMilliseconds.map { Duration.nanoseconds(Int64($0 * 1_000_000)).readable + " left" }
     let facts: [String?] = [
       rest ?? "none", lease.gate == .on ? "gate on" : nil, lease.guardian.map { "guardian pid \($0)" },

@@ -24,7 +24,7 @@ struct AnnounceStop: ParsableCommand {
 
   func run() throws {
     let status: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status() }
-    for line in Self.lines(before: action, of: unit, groups: status.withStopVerdict.groups) {
+    for line in Self.lines(before: action, of: unit, groups: status.groups) {
       Terminal.write("baton: \(line)\n")
     }
   }

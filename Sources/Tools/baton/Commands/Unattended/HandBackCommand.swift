@@ -1,8 +1,7 @@
 // `baton hand-back`: the units that undo a step of `baton drill` or `baton apply` run it on their own host.
 //
-// The caller is written by the workstation's `baton`, which may be of any other release. Keep this interface small, and
-// never change the meaning of an option. Status 64 must mean that nothing was done, since `HiddenCommand` then runs a
-// script instead. Messages go to standard output, because the caller discards standard error.
+// The caller is written by the workstation's `baton`, which may be of another release. Keep this interface small, and
+// never change the meaning of an option. Messages go to standard output, because the caller discards standard error.
 
 import ArgumentParser
 import Control
@@ -63,6 +62,6 @@ private struct LocalDaemon: HandBackDaemon {
     }
   }
 
-  /// A refusal is expected from a daemon before 0.4.0, and from a node that has not become master.
+  /// A refusal is expected from a node that has not become master.
   func resumeFailback(of group: String) { _ = try? client.ask(.resumeFailback(group: group)) }
 }

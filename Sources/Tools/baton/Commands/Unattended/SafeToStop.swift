@@ -1,6 +1,6 @@
 // `baton safe-to-stop`: the unit that undoes a step of `baton apply` runs it before it stops or restarts the daemon.
 //
-// The caller is written by the workstation's `baton`, which may be of any other release. The exit status is the whole
+// The caller is written by the workstation's `baton`, which may be of another release. The exit status is the whole
 // interface, and must keep its meaning.
 
 import ArgumentParser
@@ -21,6 +21,6 @@ struct SafeToStop: ParsableCommand {
     } catch let code as ExitCode where code == Exit.notRunning {
       return
     }
-    guard status.withStopVerdict.safeToStop == true else { throw Exit.failed }
+    guard status.safeToStop else { throw Exit.failed }
   }
 }
