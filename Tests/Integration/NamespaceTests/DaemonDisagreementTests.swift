@@ -1,5 +1,6 @@
 // A rolling reload: for a while two hosts have different names for one group, and still one of them answers.
 
+import Control
 import Drill
 import Glibc
 import Testbed
@@ -44,6 +45,7 @@ extension BatonTests {
         try pair.wait(for: "both hosts to see what beta lacks") {
           pair.hosts.allSatisfy { pair.group(on: $0)?.nodes.last?.missingAddresses == extra }
         }
+        #expect(pair.group(on: alpha)?.nodes.last?.missingRanges == [AddressRangeReport(first: extra, last: extra)])
         for (onDisk, obstacle) in [(DaemonPlan(), nil), (plan, "missing-addresses")] as [(DaemonPlan, String?)] {
           try pair.write(onDisk, on: alpha)
           _ = try pair.baton(alpha, "reload", "--check")

@@ -29,7 +29,10 @@ import Testing
 
   @Test func `a master does not restart while a skipped successor lacks a VIP that stays`() throws {
     let cluster = try unequalCluster()
-    cluster["alpha"].alterReport = { $0.groups["web"]?.missingOnSuccessor = "192.0.2.20" }
+    cluster["alpha"].alterReport = {
+      $0.groups["web"]?.missingOnSuccessor = "192.0.2.20"
+      $0.groups["web"]?.missingRanges = [AddressRangeReport(first: "192.0.2.20", last: "192.0.2.20")]
+    }
     let refusal = #expect(throws: RolloutError.self) { try cluster.apply(two + restart) { $0.skipped = ["beta"] } }
     #expect(refusal?.message == "beta would take web from alpha, but its configuration lacks 192.0.2.20")
     #expect(cluster.orders == [])
@@ -37,12 +40,21 @@ import Testing
     #expect(cluster.orders == ["alpha restart"])
   }
 
-  @Test(arguments: [
-    ("10.0.0.5, 10.0.0.8-10.0.0.12", true), ("10.0.0.9", true), ("10.0.0.5, 10.0.0.10-10.0.0.90, ::1", false),
-    ("10.0.0.1, 10.0.0.3 and more", true), ("some VIPs or has additional ones", true),
-  ])
-  func `the master's report of a skipped host is read`(text: String, mayLack: Bool) throws {
-    #expect(StopCheck.mayInclude(text, try #require(IPAddress("10.0.0.9"))) == mayLack)
+  /// A daemon of 0.5.0 reports no ranges.
+  @Test(
+    arguments: [
+      (nil, true), (["192.0.2.8", "192.0.2.12"], true), (["192.0.2.11", "192.0.2.90"], false), (["::1", "::2"], false),
+    ] as [([String]?, Bool)]
+  )
+  func `a skipped host may lack the VIPs in the master's ranges, or any without them`(ends: [String]?, mayLack: Bool)
+    throws
+  {
+    let cluster = try FakeCluster(running: one)
+    var alpha = try #require(cluster["alpha"].daemon(at: .server))
+    alpha.groups["web"]?.missingOnSuccessor = "some"
+    alpha.groups["web"]?.missingRanges = ends.map { [AddressRangeReport(first: $0[0], last: $0[1])] }
+    let step = Step(host: HostState(node: "alpha", hostName: "alpha", place: .server), action: .restart)
+    #expect((StopCheck(step: step).obstacle(in: ["alpha": alpha]) != nil) == mayLack)
   }
 
   @Test(arguments: [false, true]) func `a successor that was reached is asked for its VIPs`(stays: Bool) throws {

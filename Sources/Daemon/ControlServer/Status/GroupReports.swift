@@ -272,6 +272,9 @@ extension Snapshot {
       failbackHeld: record.map { _ in group.heldFailbacks.contains(index) },
       draining: drain(of: index, in: group)
     )
+    if let missing: AddressSpans = group.missing[index]?.named, !missing.isEmpty {
+      report.missingRanges = missing.spans.map { .init(first: "\($0.lowerBound)", last: "\($0.upperBound)") }
+    }
     report.standsByUnhealthy = record.map { $0.state == .fault && $0.keeping?.isEntitled == true }
     report.full = record.map { $0.isFull && $0.state == .master }
     report.excusesFailure = record.map { $0.isRestarting || $0.excusesStall }

@@ -198,6 +198,14 @@ package struct VirtualAddressReport: Codable, Hashable, Sendable {
   }
 }
 
+/// Consecutive addresses of one family, including both ends.
+package struct AddressRangeReport: Codable, Hashable, Sendable {
+  package var first: String
+  package var last: String
+
+  package init(first: String, last: String) { (self.first, self.last) = (first, last) }
+}
+
 /// What one node says of itself in one group.
 package struct GroupNodeReport: Codable, Hashable, Sendable {
   /// The role of a database.
@@ -231,6 +239,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var elsewhere: String?
   /// The master's VIPs that this node's configuration lacks, as a text; nil when there are none.
   @Nullable package var missingAddresses: String?
+  /// The same VIPs for programs; nil also when it is unknown which they are, and from 0.5.0.
+  @Nullable package var missingRanges: [AddressRangeReport]? = nil
   /// Whether it would preempt but for a manual handover; nil when it is not heard.
   @Nullable package var failbackHeld: Bool?
   /// For how many more seconds its failback is damped; nil when it is not.

@@ -29,6 +29,8 @@ package struct DaemonState: Hashable, Sendable {
     var successor: String?
     /// The master's VIPs that the successor's configuration lacks, as a text.
     var missingOnSuccessor: String?
+    /// The same VIPs; nil if the daemon does not say which they are.
+    var missingRanges: [AddressRangeReport]?
     /// Those of its VIPs that this host has.
     var present: Set<String> = []
     var hasQuorum = false
@@ -115,6 +117,7 @@ extension DaemonState {
         stopObstacle: group.stopObstacle,
         successor: successor?.node,
         missingOnSuccessor: successor?.missingAddresses,
+        missingRanges: successor?.missingRanges,
         present: Set(group.virtualAddresses.filter(\.present).map(\.address)),
         hasQuorum: group.safety == .quorum,
         isAnycast: group.isAnycast,

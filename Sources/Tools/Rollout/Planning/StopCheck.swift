@@ -1,5 +1,5 @@
-// The daemon judges a stop by its file on disk, but a step writes its file only after this check, and daemons before 0.4.0
-// ignore the VIPs that a successor lacks. So those are compared here.
+// The daemon judges a stop by its file on disk, but a step writes its file only after this check. So the VIPs that a
+// successor lacks are compared here.
 
 import Base
 import Control
@@ -40,16 +40,17 @@ struct StopCheck {
       let lost: Set<String> = staying.subtracting(successor.addresses.keys)
       return lost.isEmpty ? nil : listed(lost)
     }
-    guard let missing = group.missingOnSuccessor else { return nil }
-    return staying.compactMap { IPAddress($0) }.contains { Self.mayInclude(missing, $0) } ? missing : nil
-  }
-
-  /// Reads a text such as `10.0.0.5, 10.0.0.8-10.0.0.9`. One that is cut short, or names no address, may mean any.
-  static func mayInclude(_ text: String, _ address: IPAddress) -> Bool {
-    text.split(separator: ", ").contains { (span: Substring) -> Bool in
-      let ends: [IPAddress] = span.split(separator: "-").compactMap { IPAddress(String($0)) }
-      guard !span.contains(" "), let first = ends.first, let last = ends.last else { return true }
-      return first <= address && address <= last
+    // Without ranges, any VIP may be among the missing ones.
+    let mayLose: Bool = staying.compactMap { IPAddress($0) }.contains { (address: IPAddress) -> Bool in
+      group.missingRanges?.contains { $0.mayContain(address) } ?? true
     }
+    return mayLose ? group.missingOnSuccessor : nil
+  }
+}
+
+extension AddressRangeReport {
+  fileprivate func mayContain(_ address: IPAddress) -> Bool {
+    guard let low = IPAddress(first), let high = IPAddress(last) else { return true }
+    return low <= address && address <= high
   }
 }
