@@ -32,7 +32,8 @@ accepts() {
   return 1
 }
 
-# is_in_force UNIT DIRECTORY: whether the daemon runs the files on disk. A daemon that does not answer is restarted anyway.
+# is_in_force UNIT DIRECTORY: whether the daemon runs the files on disk. A daemon that does not answer, or is too old to
+# ask, is restarted anyway.
 is_in_force() {
   status=0
   reason=$(baton reload --check --runtime-directory "$2" 2>&1 >/dev/null) || status=$?
@@ -90,8 +91,6 @@ after_installation() {
   systemctl --system daemon-reload >/dev/null || true
   if [ -e "$stopped" ]; then
     rm -f "$stopped"
-    # After a downgrade to a release without this unit, systemd counts it as active though it no longer listens.
-    invoke stop baton-scripts.socket
   elif [ -e "$configuration" ]; then
     restart_node
   fi

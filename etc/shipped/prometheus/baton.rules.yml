@@ -62,7 +62,7 @@ groups:
           description: "A master needs a majority. Find the missing voter: baton status {{ $labels.group }}"
 
       # A hiccup that was ridden through is two promotions, the standby's and the old master's, and no move. A standby
-      # that was cut off has one. Earlier releases and groups without ride-through lack those counters.
+      # that was cut off has one. Groups without ride-through lack those counters.
       - alert: BatonFlapping
         expr: >-
           (

@@ -86,7 +86,7 @@ class Run:
         self.in_order: set[Address] = set()
 
     def note(self) -> str:
-        """The offer of batches. A wrapper script must not pass it on, and a Baton before 0.3.0 would not read it."""
+        """The offer of batches. A wrapper script must not pass it on."""
         if self.rest is None or os.environ.get("BATON_PROGRAM") != sys.argv[0]:
             return ""
         only = sum(1 << index for index, address in enumerate(self.given) if address not in self.in_order)

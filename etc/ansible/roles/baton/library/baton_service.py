@@ -1,10 +1,8 @@
 #!/usr/bin/python
 """Brings the installed package, key and configuration into force, and keeps the addresses answering meanwhile."""
 
-import calendar
 import json
 import os
-import signal
 import time
 
 from ansible.module_utils.basic import AnsibleModule
@@ -53,22 +51,12 @@ refused:
   type: bool
 """
 
-# Release 0.1.0 gives no verdict, so a refusal is known from what does not happen. An accepted reload takes milliseconds.
-RELOAD = 5
-
-
-def seconds(time_text):
-    """The seconds since 1970 of a time such as 2026-12-20T11:36:45.645Z."""
-    whole, fraction = time_text.rstrip("Z").split(".")
-    return calendar.timegm(time.strptime(whole, "%Y-%m-%dT%H:%M:%S")) + float("0." + fraction)
-
 
 class Service:
     def __init__(self, module):
         self.module = module
         self.is_witness: bool = module.params["witness"]
         self.unit: str = "baton-witness" if self.is_witness else "batond"
-        self.directory: str = "/etc/baton/witness" if self.is_witness else "/etc/baton"
         self.socket: tuple = ("--runtime-directory", "/run/baton-witness" if self.is_witness else "/run/baton")
 
     def run(self, *command):
@@ -95,15 +83,6 @@ class Service:
             except OSError:
                 pass  # It has just ended, and its successor runs the new one.
         return False
-
-    def is_outdated(self, status):
-        """Whether a file was written after the agent has read it."""
-        read = seconds(status["time"]) - status["uptimeMilliseconds"] / 1000.0
-        for line in (self.run("baton", "events", "--json", "-n", "1000", *self.socket) or "").splitlines():
-            event = json.loads(line)
-            if event["kind"] == "configuration" and event["level"] == "info":
-                read = max(read, seconds(event["time"]))
-        return any(os.path.getmtime(f"{self.directory}/{name}") > read for name in ("baton.yaml", "key"))
 
     def wait(self, patience, condition):
         """Asks until the condition holds for the status; false if it did not in time."""
@@ -169,23 +148,6 @@ class Service:
                 self.refuse(f"{file['path']}: {file['reason']}")
         return "restarted" if any(file["cause"] in by_restart for file in refusals) else "reloaded"
 
-    def reload_first_release(self, status: dict) -> str:
-        """The same for a daemon of 0.1.0, whose verdict is only in its log."""
-        if not self.is_outdated(status):
-            return "none"
-        if self.is_witness:
-            return "restarted"
-        if self.module.check_mode:
-            return "reloaded"
-        since = f"@{time.time()}"
-        os.kill(status["lease"]["agent"], signal.SIGHUP)
-        if self.wait(RELOAD, lambda status: not self.is_outdated(status)):
-            return "reloaded"
-        log = self.run("journalctl", "--unit", self.unit, "--since", since, "--output", "cat", "--no-pager") or ""
-        if "cannot change while batond runs" not in log and not (self.is_replaced(status) and ": error: " in log):
-            self.refuse(log)
-        return "restarted"
-
     def bring_into_force(self):
         """Does what is to be done, and returns its name."""
         if self.run("systemctl", "is-active", self.unit) is None:
@@ -195,9 +157,12 @@ class Service:
             return "started"
         status = self.status()
         if status is None:
-            self.module.fail_json(msg=f"{self.unit} runs, but does not answer `baton status`: see `journalctl -u {self.unit}`")
+            _, _, errors = self.module.run_command(["baton", "status", *self.socket])
+            self.module.fail_json(
+                msg=f"{self.unit} runs, but does not answer `baton status`: see `journalctl -u {self.unit}`\n{errors}"
+            )
         # Also before an upgrade's restart, which would load the files without asking.
-        action = self.reload(status) if status.get("configurationFile") else self.reload_first_release(status)
+        action = self.reload(status)
         if action != "restarted" and not self.is_replaced(status):
             return action
         if not self.module.check_mode:
@@ -235,19 +200,7 @@ def able_here(status):
 
 def alone(status):
     """The groups that nobody would serve without this host."""
-    if status.get("safeToStop") is None:
-        return [group["name"] for group in status["groups"] if is_needed_by_old_release(group, status["node"])]
     return [group["name"] for group in status["groups"] if group["stopObstacle"]]
-
-
-def is_needed_by_old_release(group: dict, here: str) -> bool:
-    """Approximates `stopObstacle`, which `baton` reports only since 0.3.0."""
-    if group["state"] == "master" and not any(node["eligible"] and node["node"] != here for node in group["nodes"]):
-        return True
-    votes = group.get("votes")
-    if not votes or not votes["inForce"] or not group["master"] or votes.get("arbiter"):
-        return False
-    return sum(voter["answer"] in ("granted", "withheld") for voter in votes["others"]) < votes["majority"]
 
 
 def main():
