@@ -318,7 +318,7 @@ let package = Package(
     ),
     integration.tests(
       "NamespaceTests",
-      ["Base", "Control", "Drill", "Election", "Heartbeats", "Recording", "Settings", "System", "Testbed"]
+      ["Base", "Control", "Drill", "Election", "Recording", "Settings", "System", "Testbed"]
     ),
     integration.tests(
       "ProbesTests",

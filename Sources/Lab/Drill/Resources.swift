@@ -29,16 +29,13 @@ package struct ResourceUse: Encodable, Sendable {
   private static let loads = [(groups: 1, processor: 1.0), (groups: 200, processor: 4.0)]
 
   /// Measures the agents of a drill, each alone in a fresh lab, for the drill's duration.
-  ///
-  /// - Parameter most: Loads with more groups than this are left out.
   package static func measure(
     _ drill: DrillSuite,
-    groupsAtMost most: Int = .max,
     workspace: Workspace,
     narrate: (String) -> Void
   ) throws(DrillError) -> [ResourceUse] {
     var uses: [ResourceUse] = []
-    for load in loads where load.groups <= most {
+    for load in loads {
       for (number, agent) in drill.agents.enumerated() {
         narrate("resources, \(agent.name): \(load.groups) group(s), \(drill.duration.readable)")
         var plan = ClusterPlan(interval: drill.interval)

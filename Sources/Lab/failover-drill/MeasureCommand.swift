@@ -7,7 +7,6 @@ import Glibc
 import Settings
 import Testbed
 
-extension ServiceMeasurement.Part: ExpressibleByArgument {}
 extension FloodKind: ExpressibleByArgument {}
 extension VRRPForm: ExpressibleByArgument {}
 
@@ -24,7 +23,7 @@ extension QuorumMeasurement.Event: ExpressibleByArgument {
 struct MeasureCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "measure",
-    abstract: "Measures what the lease, probes, floods and many groups cost, and what probes make of real servers.",
+    abstract: "Measures quorum, VRRP, BGP and open connections, and what probes, floods and many groups cost.",
     discussion: MeasureSubject.help
   )
 
@@ -34,13 +33,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "The heartbeat interval, such as 1s, 100ms or 10ms.")
   var interval = Span(duration: ClusterSettings.defaultInterval)
 
-  @Option(help: "How many renewals the connection must live through.")
-  var renewals = 1_000
-
-  @Option(help: "How often throughput is measured with the gate, and as often without it.")
-  var rounds = 60
-
-  @Option(help: "How long each measurement of throughput lasts.")
+  @Option(help: "With load: how long each measurement of throughput lasts.")
   var round = Span(duration: .seconds(1))
 
   @Option(help: "How long the use of resources is measured. With load: how long a service stays full.")
@@ -67,13 +60,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "How many probes each agent has, each asking once a second.")
   var probes = 1_000
 
-  @Option(name: .customLong("part"), help: "With services: what to measure; may be repeated. All parts unless given.")
-  var parts: [ServiceMeasurement.Part] = []
-
-  @Option(
-    help:
-      "How often each event is measured. (default: services, quorum, vrrp 11; routed 1; hiccups 5 power-offs; load 5)"
-  )
+  @Option(help: "How often each event is measured. (default: quorum, vrrp 11; routed 1; hiccups 5 power-offs; load 5)")
   var runs: Int?
 
   @Option(name: .customLong("event"), help: "With quorum: what happens; may be repeated. All events unless given.")
@@ -90,12 +77,6 @@ struct MeasureCommand: ParsableCommand {
 
   @Option(name: .customLong("form"), help: "With vrrp: how it is spoken; may be repeated. All forms unless given.")
   var forms: [VRRPForm] = []
-
-  @Option(help: "With services: how many attempts of each kind a day has.")
-  var attempts = 86_400
-
-  @Option(help: "With services: the time between two attempts of a probe on such a day, at least 10ms.")
-  var pace = Span(duration: .milliseconds(10))
 
   @Option(help: "With flood: how many datagrams each host gets in a second.")
   var rate = 50_000
@@ -126,13 +107,9 @@ struct MeasureCommand: ParsableCommand {
   private static let defaultRuns: Int = 11
 
   func validate() throws {
-    guard renewals > 0, rounds > 0 else { throw ValidationError("--renewals and --rounds must be at least 1.") }
     guard (100...1_000_000).contains(rate) else { throw ValidationError("--rate must be between 100 and 1000000.") }
     guard etcd.map([1, 3].contains) ?? true else { throw ValidationError("--etcd must be 1 or 3.") }
-    guard runs ?? 1 > 0, attempts > 0 else { throw ValidationError("--runs and --attempts must be at least 1.") }
-    guard (.milliseconds(10) ... .seconds(3_600)).contains(pace.duration) else {
-      throw ValidationError("--pace must be between 10ms and 60m.")
-    }
+    guard runs ?? 1 > 0 else { throw ValidationError("--runs must be at least 1.") }
     // As many groups as a configuration may have take them, with addresses to spare.
     guard (1...16_000).contains(probes) else { throw ValidationError("--probes must be between 1 and 16000.") }
     guard groups.allSatisfy((1...16_000).contains) else {
@@ -173,10 +150,8 @@ struct MeasureCommand: ParsableCommand {
 
   private func measure(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     switch subject {
-    case .lease: try lease(site, narrate)
     case .renewal: try renewal(site, narrate)
     case .probes: try manyProbes(site, narrate)
-    case .services: try services(site, narrate)
     case .flood: try floods(site, narrate)
     case .scale: try scale(site, narrate)
     case .web: try web(site, narrate)
@@ -199,18 +174,6 @@ struct MeasureCommand: ParsableCommand {
     case .routed: try routed.measure(interval: interval.duration, runs: runs ?? 1, site, narrate)
     case .hiccups: try hiccups.measure(interval: interval.duration, runs: runs, baseline: baseline, site, narrate)
     }
-  }
-
-  private func services(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement = ServiceMeasurement(agent: try Baton(directory: site.programs))
-    if !parts.isEmpty { measurement.parts = parts }
-    measurement.interval = interval.duration
-    measurement.runs = runs ?? Self.defaultRuns
-    measurement.attempts = attempts
-    measurement.pace = pace.duration
-    measurement.duration = duration.duration
-    measurement.fallbackService = site.fallbackService
-    return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
   private func traffic(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
@@ -293,17 +256,6 @@ struct MeasureCommand: ParsableCommand {
     var measurement = VRRPMeasurement(agent: try Baton(directory: site.programs))
     if !forms.isEmpty { measurement.forms = forms }
     measurement.runs = runs ?? Self.defaultRuns
-    measurement.fallbackService = site.fallbackService
-    return try measurement.run(workspace: site.workspace, narrate: narrate)
-  }
-
-  private func lease(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement = LeaseMeasurement(agent: try Baton(directory: site.programs))
-    measurement.interval = interval.duration
-    measurement.renewals = renewals
-    measurement.rounds = rounds
-    measurement.round = round.duration
-    measurement.duration = duration.duration
     measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }

@@ -3,27 +3,18 @@
 import ArgumentParser
 
 enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
-  case lease, renewal, probes, services, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
+  case renewal, probes, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
   case routed, hiccups, moves, load
 
   /// Whether the measurement runs the baseline itself. Any other is repeated with the baseline's programs.
   var runsBaselineItself: Bool { [.renewal, .connections, .hiccups, .moves, .load].contains(self) }
 
   static let help: String = """
-    lease: a TCP connection to the virtual address lives through a thousand renewals; wrk, if installed, asks as fast as it \
-    can with the gate on and off in turns; the processor time and the memory of the agents, guardians included, are \
-    taken while nothing happens.
-
     renewal: another program loads and lists a set of 60,000 addresses on the master, which must keep its lease; then the \
     processor time of idle agents, beside another build with --baseline, and beside keepalived at half the interval.
 
     probes: the processor time and the memory of agents that ask their service a thousand times a second, over HTTP \
     and by TCP handshakes, and of agents that ask nothing.
-
-    services: real servers (nginx with and without TLS, HAProxy, Redis, PostgreSQL, unbound, gRPC), and a hostile one. \
-    words: each way to fail, what is said of it and how soon; crash: from kill -9 to the address on the other host; hang: \
-    from SIGSTOP to the verdict; day: as many attempts as a day has seconds, without a false verdict; hostile: the memory \
-    and the heartbeats of an agent that asks hostile servers. A server that is not installed is left out.
 
     flood: both hosts get --rate datagrams a second of each kind: noise, forgeries, heartbeats of another cluster, and \
     recordings. With heartbeats every 10 ms and every 100 ms, with real-time priority and without.

@@ -27,8 +27,7 @@ extension BatonTests {
         let rhythm = "interval: \(seconds)s, timeout: \(seconds)s, weight: -1"
         let hostile = HostileServer.attacks.map { "\($0.name): { \($0.question), \(rhythm) }" }.joined(separator: ", ")
         var plan = DaemonPlan()
-        // Long enough for a machine that does much else: a daemon that the others hold up would not answer at all. What they
-        // cost in milliseconds is measured by the drill.
+        // Long enough for a machine that does much else: a daemon that the others hold up would not answer at all.
         let goodRhythm = "interval: \(2 * BatonTests.pace)s, timeout: \(2 * BatonTests.pace)s, fall: 2"
         plan.probes =
           "{ \(hostile), good: { http: \"http://127.0.0.1:\(HostileServer.goodPort)/\", \(goodRhythm) } }"

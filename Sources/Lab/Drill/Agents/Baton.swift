@@ -151,38 +151,7 @@ package struct Baton: FailoverAgent {
     try Tool.run([tool, "report", "--runtime-directory", runtimeDirectory(of: host)])
   }
 
-  // MARK: - Probes
-
-  /// The longest time until a probe reports a failure, as `baton check` prints it.
-  package struct PrintedBound: Hashable, Sendable {
-    /// On errors.
-    package let error: Duration
-    /// When nothing answers.
-    package let hang: Duration
-  }
-
-  /// The bounds that `baton check` prints for the probes in a host's file, by probe name.
-  package func printedBounds(on host: Host) throws(DrillError) -> [String: PrintedBound] {
-    Self.bounds(in: try Tool.run([tool, "check", configurationPath(on: host)]))
-  }
-
-  /// Reads what `baton check` prints: a line that names a probe, then one that says when it fails.
-  static func bounds(in text: String) -> [String: PrintedBound] {
-    var bounds: [String: PrintedBound] = [:]
-    var name: Substring?
-    for line in text.split(separator: "\n") {
-      let words = line.split(separator: " ")
-      if words.count > 1, words[0] == "probe" { name = words[1].dropLast() }
-      guard let probe = name, words.first == "fails" else { continue }
-      // "within 1.6 s on errors, within 2.1 s when nothing answers"
-      let spans = words.indices.dropLast(2).filter { words[$0] == "within" }.compactMap { index in
-        Duration(readable: words[index + 1], unit: words[index + 2])
-      }
-      if spans.count == 2 { bounds[String(probe)] = PrintedBound(error: spans[0], hang: spans[1]) }
-      name = nil
-    }
-    return bounds
-  }
+  // MARK: - Files
 
   package func configurationPath(on host: Host) -> String { host.directory + "/baton.yaml" }
 
@@ -217,9 +186,7 @@ package struct Baton: FailoverAgent {
           plan.manyProbes?.kind == .tcp ? "tcp: 127.0.0.1:\(Service.port)" : "http: \"http://127.0.0.1/health\""
         return "      p\(probe): { \(what), interval: \(milliseconds(ClusterPlan.probeInterval)) }"
       }
-      let questions = plan.questions(ofGroup: number).map { $0.question(on: host) }
-      let asked = questions.map { "      \($0.name): { \($0.text) }" }
-      let probes = (plan.probes ? ["      http: \(probe)"] : []) + asked + many
+      let probes = (plan.probes ? ["      http: \(probe)"] : []) + many
       var addresses = plan.virtualAddresses(number).map { address in
         // The further addresses are /32, because removing a subnet's primary address would remove the others too.
         let length = address == Lab.virtualAddress ? Lab.prefixLength : 32
@@ -246,7 +213,6 @@ package struct Baton: FailoverAgent {
       node: \(host.name)
       key-file: \(key)
       heartbeat: { interval: \(milliseconds(plan.interval))\(plan.timeout.map { ", timeout: \(milliseconds($0))" } ?? "") }
-      \(plan.gate ? "" : "gate: off")
       \(plan.hasWitness && plan.etcd == nil ? "safety: quorum" : "")
       \(plan.etcd.flatMap { etcd in lab.hosts.last.map { Etcd(plan: etcd, host: $0).configuration } } ?? "")
       \(plan.realtime ? "realtime: true" : "")
@@ -263,13 +229,4 @@ package struct Baton: FailoverAgent {
   }
 
   private static func milliseconds(_ span: Duration) -> String { "\(span.nanoseconds / 1_000_000)ms" }
-}
-
-extension Duration {
-  /// A duration as `readable` writes it: a number and a unit.
-  fileprivate init?(readable number: Substring, unit: Substring) {
-    let units: [Substring: Double] = ["µs": 1e3, "ms": 1e6, "s": 1e9, "min": 60e9, "m": 60e9, "h": 3600e9]
-    guard let number = Double(number), let factor = units[unit.prefix { $0 != "," }] else { return nil }
-    self = .nanoseconds(Int64(number * factor))
-  }
 }

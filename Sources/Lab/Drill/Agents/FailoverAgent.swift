@@ -16,16 +16,12 @@ package struct ClusterPlan: Hashable, Sendable {
   package var addresses = 1
   /// Whether the service is probed over HTTP.
   package var probes = true
-  /// Further servers on each host, and the probes that ask them, spread over the groups; for a product that can.
+  /// Further servers on each host.
   package var servers: [Server] = []
-  /// The probes of those servers, which are the same on each host.
-  package var questions: [ProbePlan] = []
   /// A large number of further probes of the web server, to measure their cost.
   package var manyProbes: ManyProbes?
   /// Whether the better host takes the address back when it returns.
   package var preempt = true
-  /// Whether the kernel is to stop a dead agent's address from answering, for a product that can.
-  package var gate = true
   /// Whether the virtual address has a MAC address that moves along, that of the virtual router 1.
   package var virtualMAC = false
   /// Whether the clients are in another network, to which only the route of their group leads.
@@ -66,27 +62,6 @@ package struct ClusterPlan: Hashable, Sendable {
 
     /// How many a group has, from 0.
     func count(inGroup number: Int) -> Int { min(max(count - number * Self.perGroup, 0), Self.perGroup) }
-  }
-
-  /// One probe of the configuration.
-  package enum ProbePlan: Hashable, Sendable {
-    /// A standard probe. `number` distinguishes several of one kind, and `rhythm` holds its timing keys as YAML.
-    case kind(ProbeKind, number: Int? = nil, rhythm: String)
-    /// A probe whose configuration is given literally.
-    case question(Question)
-
-    /// The probe on a host.
-    package func question(on host: Host) -> Question {
-      switch self {
-      case .kind(let kind, let number, let rhythm): kind.question(on: host, number: number, rhythm: rhythm)
-      case .question(let question): question
-      }
-    }
-  }
-
-  /// The questions of a group, from 0.
-  func questions(ofGroup number: Int) -> ArraySlice<ProbePlan> {
-    questions.dropFirst(number * GroupSettings.maximumProbes).prefix(GroupSettings.maximumProbes)
   }
 
   /// The time between two probes of the service.

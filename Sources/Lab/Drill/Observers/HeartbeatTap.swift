@@ -6,7 +6,6 @@ import Base
 import Glibc
 import Heartbeats
 import Settings
-import Synchronization
 import Testbed
 
 /// Waits for heartbeats.
@@ -30,61 +29,23 @@ enum HeartbeatTap {
     try worker.join()
   }
 
-  /// The times between a host's heartbeats over a while, as the kernel noted them.
-  static func gaps(of host: Host, in lab: Lab, for span: Duration) throws(DrillError) -> [Duration] {
-    guard let port = host.ports.last else { return [] }
-    let deadline = MonotonicClock.now + span
-    let result = Shared()
-    let worker = try Worker(in: lab.networkSwitch.namespace, realtimePriority: 20) { () throws(DrillError) in
-      let socket = try PacketSocket(interface: port, protocol: PacketSocket.all)
-      defer { socket.close() }
-      _ = socket.arrival
-      var gaps: [Duration] = []
-      var last: Instant?
-      while MonotonicClock.now < deadline {
-        var polled = pollfd(fd: socket.descriptor, events: Int16(POLLIN), revents: 0)
-        poll(&polled, 1, 10)
-        while let frame = socket.receive() {
-          guard let time = socket.arrival, Datagram(frame: frame, port: ClusterSettings.defaultPort) != nil else {
-            continue
-          }
-          if let last { gaps.append(time - last) }
-          last = time
-        }
-      }
-      result.gaps.withLock { $0 = gaps }
-    }
-    try worker.join()
-    return result.gaps.withLock { $0 }
-  }
-
   /// The next heartbeat of a host that says something of groups, as the other host reads it.
   static func record(from host: Host, in lab: Lab) throws(DrillError) -> [UInt8] {
     let port = host.ports[0]
     let deadline = MonotonicClock.now + .seconds(5)
-    let result = Shared()
-    let worker = try Worker(in: lab.networkSwitch.namespace) { () throws(DrillError) in
+    return try Worker.result(in: lab.networkSwitch.namespace) { () throws(DrillError) in
       let socket = try PacketSocket(interface: port, protocol: PacketSocket.all)
       defer { socket.close() }
-      while MonotonicClock.now < deadline, result.heartbeat.withLock({ $0.isEmpty }) {
+      while MonotonicClock.now < deadline {
         var polled = pollfd(fd: socket.descriptor, events: Int16(POLLIN), revents: 0)
         poll(&polled, 1, 10)
         guard let frame = socket.receive(), let datagram = Datagram(frame: frame, port: ClusterSettings.defaultPort)
         else {
           continue
         }
-        if datagram.payload.count > Heartbeat.emptySize { result.heartbeat.withLock { $0 = datagram.payload } }
+        if datagram.payload.count > Heartbeat.emptySize { return datagram.payload }
       }
+      throw DrillError("record", "a heartbeat of \(host.name)", "none came")
     }
-    try worker.join()
-    let heartbeat = result.heartbeat.withLock { $0 }
-    guard !heartbeat.isEmpty else { throw DrillError("record", "a heartbeat of \(host.name)", "none came") }
-    return heartbeat
-  }
-
-  /// What the thread hands back.
-  private final class Shared: Sendable {
-    let gaps = Mutex<[Duration]>([])
-    let heartbeat = Mutex<[UInt8]>([])
   }
 }

@@ -15,8 +15,6 @@ package struct ScenarioRun {
   package var phase = Double.random(in: 0..<1)
   /// How long loss, attack and stress last.
   package var duration: Duration = .seconds(60)
-  /// A probe of a separate server, which then crashes instead of the web server; nil to probe the web server.
-  package var probed: ProbeKind?
   /// Whether the address has a MAC address that moves along.
   package var virtualMAC = false
   /// Whether only the route of the group leads to the clients.
@@ -63,11 +61,6 @@ package struct ScenarioRun {
     plan.virtualMAC = virtualMAC
     plan.hasRoute = hasRoute
     plan.realtime = scenario == .stress
-    if let probed {
-      plan.probes = false
-      plan.servers = [probed.server]
-      plan.questions = [.kind(probed, rhythm: "interval: 1s, timeout: 500ms, rise: 1, fall: 3")]
-    }
     // The hosts get real-time priority, except in the scenario that starves them of CPU time.
     if scenario != .stress { Precedence.take(Precedence.hosts) }
     defer { Precedence.take(0) }
@@ -113,7 +106,6 @@ package struct ScenarioRun {
       machine: Lateness(machine.spans.filter { $0.upperBound > settled })
     )
     measurement.longestStall = machine.longest
-    measurement.arrival = client.firstAnswer(of: cluster.beta.number, after: begin).map { $0 - begin }
     if scenario.budget(interval: interval).takeovers == 0 {
       measurement.stateChanges = abs(cluster.agent.stateChanges(on: cluster.alpha) - changes)
     }
@@ -197,7 +189,7 @@ package struct ScenarioRun {
     case .hangAgent, .hang: try hang(scenario == .hang ? .everything : .agent, cluster)
     case .serviceCrash:
       narrate("SIGKILL to the service on alpha")
-      try cluster.inject(.crash(probed?.server ?? .web, on: alpha))
+      try cluster.inject(.crash(.web, on: alpha))
       cluster.expect([beta])
     case .failedProbe:
       narrate("/health answers 500 on alpha")

@@ -21,6 +21,9 @@ package struct Etcd {
   let plan: EtcdPlan
   let host: Host
 
+  /// The name in its self-signed certificate, which the clients present too.
+  private static let serverName: String = "www.example.net"
+
   package init(plan: EtcdPlan, host: Host) { (self.plan, self.host) = (plan, host) }
 
   private var scheme: String { plan.speaksTLS ? "https" : "http" }
@@ -32,7 +35,7 @@ package struct Etcd {
     let endpoints = clients.map { "\"\($0)\"" }.joined(separator: ", ")
     let files =
       plan.speaksTLS
-      ? ", server-name: \(Certificate.name), ca-file: \(file("certificate.pem")), client-certificate: \(file("certificate.pem")), "
+      ? ", server-name: \(Self.serverName), ca-file: \(file("certificate.pem")), client-certificate: \(file("certificate.pem")), "
         + "client-key: \(file("certificate.key"))" : ""
     let lease = plan.lease.map { ", lease: \($0.nanoseconds / 1_000_000)ms" } ?? ""
     return "arbiter: { etcd: { endpoints: [\(endpoints)]\(files)\(lease) } }\non-arbiter-loss: \(plan.onLoss)"
@@ -43,7 +46,11 @@ package struct Etcd {
   /// Makes the files that everybody needs, unless they are there.
   package func prepare() throws(DrillError) {
     guard plan.speaksTLS, access(file("certificate.pem"), F_OK) != 0 else { return }
-    try Certificate.make(in: host.directory, lasting: .seconds(3600))
+    try Tool.run([
+      "openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+      "-subj", "/CN=\(Self.serverName)", "-addext", "subjectAltName=DNS:\(Self.serverName)",
+      "-keyout", file("certificate.key"), "-out", file("certificate.pem"),
+    ])
   }
 
   /// Starts all members, with what they knew.

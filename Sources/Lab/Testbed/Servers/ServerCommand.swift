@@ -30,7 +30,7 @@ package enum ServerCommand {
     return prefix + ["\(binaries)/postgres"] + options
   }
 
-  static var postgresDirectory: String? {
+  private static var postgresDirectory: String? {
     Files.names(in: "/usr/lib/postgresql").map { "/usr/lib/postgresql/\($0)/bin" }
       .last { access($0 + "/postgres", X_OK) == 0 }
   }

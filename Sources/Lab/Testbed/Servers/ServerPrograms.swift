@@ -3,15 +3,13 @@
 /// Their texts, for `python3 -c`.
 package enum ServerPrograms {
   /// A gRPC server with the health service. Arguments: where to listen; `plain`, `tls`, `bare` (without a health
-  /// service), `broken`, `padded`, or `alone` (until SIGTERM; all others until their input ends); and a directory with
-  /// certificates for TLS, or for its socket, or `-`. Says `ready`, then takes `set SERVICE STATUS` and `stop`.
+  /// service), `broken` or `padded`; and a directory with certificates for TLS, or for its socket, or `-`. Says `ready`,
+  /// then takes `set SERVICE STATUS` and `stop` until its input ends.
   package static let grpc = """
-    import signal, sys, grpc
+    import sys, grpc
     from concurrent.futures import ThreadPoolExecutor
     from grpc_health.v1 import health, health_pb2, health_pb2_grpc
     address, kind, directory = sys.argv[1:4]
-    # Of the threads that follow none shall take it.
-    if kind == "alone": signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
     # As many threads as calls that may hang at the same time.
     server = grpc.server(ThreadPoolExecutor(4), options=[("grpc.so_reuseport", 0)])
     health_service = health.HealthServicer()
@@ -34,10 +32,6 @@ package enum ServerPrograms {
     if kind == "plain" and directory != "-": server.add_insecure_port("unix:" + directory + "/grpc")
     server.start()
     print("ready", flush=True)
-    if kind == "alone":
-        signal.sigwait([signal.SIGTERM])
-        server.stop(1).wait()
-        sys.exit()
     for line in sys.stdin:
         word, *rest = line.split()
         if word == "stop": server.stop(5).wait(); break

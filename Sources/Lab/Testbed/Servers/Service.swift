@@ -1,4 +1,4 @@
-// A server at work on a host: the one behind the virtual address, or one that is only probed. The web servers answer `/`
+// A server at work on a host: the one behind the virtual address, or a further one. The web servers answer `/`
 // and `/health`; `/health` answers 500 while a file says so.
 
 import Base
@@ -65,14 +65,6 @@ package struct Service: Sendable {
     }
   }
 
-  /// How many TCP segments its host has sent again so far, over all connections (RetransSegs of RFC 4022).
-  package var retransmissions: Int {
-    let lines = (Files.text(of: "/proc/\(process.pid)/net/snmp") ?? "").split(separator: "\n")
-    let rows = lines.filter { $0.hasPrefix("Tcp:") }.map { $0.split(separator: " ") }
-    guard rows.count == 2, let column = rows[0].firstIndex(of: "RetransSegs"), column < rows[1].count else { return 0 }
-    return Int(rows[1][column]) ?? 0
-  }
-
   /// The end of its log.
   package var logTail: String { Files.tail(of: process.logPath, lines: 5).joined(separator: "\n") }
 
@@ -84,26 +76,6 @@ package struct Service: Sendable {
   /// Undoes `failHealthCheck`.
   package func recover() {
     unlink(failureFile)
-  }
-
-  /// Asks it to stop, as its service manager would.
-  package func stop() {
-    process.signal(server.stopSignal)
-  }
-
-  /// Stops all its processes where they are (SIGSTOP).
-  ///
-  /// - Returns: The moment before the first was.
-  package func hang() -> Instant {
-    let family = process.family
-    let moment = MonotonicClock.now
-    family.freeze()
-    return moment
-  }
-
-  /// Lets it go on.
-  package func resume() {
-    process.family.thaw()
   }
 
   /// Kills it and waits for its end.
