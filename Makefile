@@ -354,14 +354,3 @@ measure-links: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 measure-setups: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/dev/install-dependencies setups
 	Tests/System/Setups/run $(PROGRAMS) "$(CASES)"
-
-## Counts broken connections and moves on hosts that stall. Takes over an hour.
-# It compares with the previous release and keepalived: five minutes of injected stalls (CASES=sigstop), and an hour beside
-# whatever else runs (CASES=load). LOAD=COMMAND is repeated during that hour, LOGS=DIRECTORY keeps the daemons' logs, and
-# PREVIOUS=DIRECTORY has the programs of the release. DURATION=SECONDS sets another time, and Ctrl-C ends it early with its
-# table. A make in LOAD must not inherit these variables.
-measure-stalls: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
-	etc/dev/install-dependencies drill
-	previous=$(or $(PREVIOUS),$$(Tests/System/Upgrade/build-release $$(awk '!/^#/ { print $$1; exit }' etc/packaging/previous-release))) && \
-	  exec env -u MAKEFLAGS -u PROGRAMS -u PREVIOUS -u CASES Tests/System/Stalls/run $(PROGRAMS) "$$previous" "$(CASES)" \
-	  $(DURATION:%=--seconds %) $(LOGS:%=--logs %) $(if $(LOAD),--load "$$LOAD")
