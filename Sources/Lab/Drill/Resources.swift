@@ -44,8 +44,7 @@ package struct ResourceUse: Encodable, Sendable {
         let cluster = try Cluster(
           agent: agent,
           plan: plan,
-          workspace: workspace,
-          fallbackService: drill.fallbackService
+          workspace: workspace
         )
         defer { cluster.tearDown() }
         try cluster.settle()

@@ -69,7 +69,6 @@ struct CampaignCommand: ParsableCommand {
       campaign.limit = limit.duration
       campaign.preempt = preempt
       campaign.realtime = realtime
-      campaign.fallbackService = site.fallbackService
       let result = campaign.run(workspace: site.workspace) { site.narrate($0) }
       write("\n" + campaign.text(result), to: 1)
       if !result.failed.isEmpty { return 1 }

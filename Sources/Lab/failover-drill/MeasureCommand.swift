@@ -133,6 +133,10 @@ struct MeasureCommand: ParsableCommand {
       func narrate(_ line: String) { site.narrate(line, to: channel) }
       // A wrong directory must not show only after minutes of measuring.
       if let baseline { _ = try Baton(directory: baseline) }
+      // The server that stands in for nginx speaks no IPv6.
+      guard ![.hiccups, .routed].contains(subject) || Tool.find("nginx") != nil else {
+        throw DrillError("find", "nginx", "not installed")
+      }
       var findings: [Finding] = try measure(site, narrate)
       if let baseline, !subject.runsBaselineItself {
         var other: Site = site
@@ -170,7 +174,7 @@ struct MeasureCommand: ParsableCommand {
         interval: interval.duration,
         handovers: moves
       )
-      .run(workspace: site.workspace, fallbackService: site.fallbackService, narrate: narrate)
+      .run(workspace: site.workspace, narrate: narrate)
     case .routed: try routed.measure(interval: interval.duration, runs: runs ?? 1, site, narrate)
     case .hiccups: try hiccups.measure(interval: interval.duration, runs: runs, baseline: baseline, site, narrate)
     }
@@ -192,7 +196,6 @@ struct MeasureCommand: ParsableCommand {
     measurement.rate = rate
     if !kinds.isEmpty { measurement.kinds = kinds }
     measurement.duration = flood.duration
-    measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
@@ -214,7 +217,6 @@ struct MeasureCommand: ParsableCommand {
   private func web(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = WebMeasurement(agent: try Baton(directory: site.programs))
     measurement.duration = duration.duration
-    measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
@@ -223,7 +225,6 @@ struct MeasureCommand: ParsableCommand {
     measurement.interval = interval.duration
     measurement.runs = runs ?? Self.defaultRuns
     measurement.duration = duration.duration
-    measurement.fallbackService = site.fallbackService
     measurement.yardstick = site.keepalived
     if let etcd {
       // An etcd cluster of one member cannot elect another leader.
@@ -256,7 +257,6 @@ struct MeasureCommand: ParsableCommand {
     var measurement = VRRPMeasurement(agent: try Baton(directory: site.programs))
     if !forms.isEmpty { measurement.forms = forms }
     measurement.runs = runs ?? Self.defaultRuns
-    measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
@@ -266,7 +266,6 @@ struct MeasureCommand: ParsableCommand {
     measurement.keepalived = site.keepalived
     measurement.interval = interval.duration
     measurement.duration = duration.duration
-    measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
@@ -277,7 +276,6 @@ struct MeasureCommand: ParsableCommand {
     measurement.keepalived = site.keepalived
     measurement.interval = interval.duration
     measurement.window = window.duration
-    measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
@@ -287,14 +285,12 @@ struct MeasureCommand: ParsableCommand {
     measurement.interval = interval.duration
     measurement.moves = moves
     measurement.virtualMAC = virtualMAC
-    measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
   private func memory(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = MemoryMeasurement(agent: try Baton(directory: site.programs))
     measurement.operations = operations
-    measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
@@ -303,7 +299,6 @@ struct MeasureCommand: ParsableCommand {
     measurement.probes = probes
     measurement.interval = interval.duration
     measurement.duration = duration.duration
-    measurement.fallbackService = site.fallbackService
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 }

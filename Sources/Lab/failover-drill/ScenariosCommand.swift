@@ -157,7 +157,6 @@ struct ScenariosCommand: ParsableCommand {
     if let duration { drill.duration = duration.duration }
     drill.virtualMAC = virtualMac
     drill.hasRoute = routes
-    drill.fallbackService = site.fallbackService
 
     let channel = json ? STDERR_FILENO : STDOUT_FILENO
     func narrate(_ line: String) { site.narrate(line, to: channel) }

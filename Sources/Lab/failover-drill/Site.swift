@@ -12,8 +12,6 @@ struct Site: Sendable {
   let workspace: Workspace
   /// The directory of the programs to drill.
   var programs: String
-  /// The server to use where nginx is not installed.
-  let fallbackService: [String]
   var isBaseline: Bool = false
   private let began = MonotonicClock.now
 
@@ -45,8 +43,7 @@ struct SiteOptions: ParsableArguments {
       try Interruption.clearsUp(workspace)
       // Building a lab here reports an unsuitable machine once, instead of for every scenario.
       try Lab(workspace: workspace).tearDown()
-      let service: [String] = [programs + "/failover-drill", "serve"]
-      status = try body(Site(workspace: workspace, programs: programs, fallbackService: service))
+      status = try body(Site(workspace: workspace, programs: programs))
     } catch {
       write("failover-drill: \(error)", to: STDERR_FILENO)
       throw ExitCode(2)

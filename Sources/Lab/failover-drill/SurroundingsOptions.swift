@@ -52,7 +52,6 @@ struct SurroundingsOptions: ParsableArguments {
     matrix.surroundings = surroundings
     matrix.incidents = Incident.allCases.filter { scenarios.isEmpty || scenarios.contains($0.rawValue) }
     matrix.repeats = repeats
-    matrix.fallbackService = site.fallbackService
     matrix.logDirectory = logs
     if let logs {
       try Files.makeDirectory(logs)

@@ -53,7 +53,6 @@ struct UpgradeCommand: ParsableCommand {
         var upgrade = Upgrade(manner, from: old, to: new)
         upgrade.size = size
         upgrade.newLine = newKey
-        upgrade.fallbackService = site.fallbackService
         upgrade.narrate = { site.narrate("  " + $0) }
         do throws(DrillError) {
           passages += try upgrade.run(workspace: site.workspace)

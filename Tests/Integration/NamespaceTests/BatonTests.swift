@@ -47,7 +47,6 @@ struct BatonTests {
     let agent = try Baton(directory: Self.programs)
     var exercise = ScenarioRun(scenario: scenario, agent: agent, interval: Self.interval)
     exercise.duration = .seconds(6)
-    exercise.fallbackService = [Self.programs + "/failover-drill", "serve"]
     let run = try exercise.run(workspace: workspace)
 
     var budget = scenario.budget(interval: Self.interval)
@@ -67,7 +66,6 @@ struct BatonTests {
     campaign.runs = 10
     campaign.labs = 2
     campaign.seed = 1
-    campaign.fallbackService = [Self.programs + "/failover-drill", "serve"]
     let result = campaign.run(workspace: workspace) { _ in }
     #expect(result.errors.isEmpty)
     #expect(result.outcomes.count == 10)

@@ -43,9 +43,7 @@ extension Cluster where Plan == DaemonPlan {
   }
 
   /// Starts the service that `/health` belongs to.
-  func startServices() throws {
-    try startServices(on: hosts, fallback: [BatonTests.programs + "/failover-drill", "serve"])
-  }
+  func startServices() throws { try startServices(on: hosts) }
 
   /// Starts the daemon of a host through `env`.
   ///

@@ -14,7 +14,7 @@ struct ConnectionDrillTests {
     defer { workspace.close() }
     let lab = try Lab(workspace: workspace)
     let alpha: Host = lab.hosts[0]
-    let service = try Service(on: alpha, workspace: workspace, fallback: nil)
+    let service = try Service(on: alpha, workspace: workspace)
     try Service.waitUntilAllListen([service])
     func address(_ verb: String) throws {
       try Tool.run(["ip", "-n", alpha.namespace, "address", verb, Lab.virtualAddress + "/32", "dev", "eth0"])
@@ -59,7 +59,7 @@ struct ConnectionDrillTests {
     plan.preempt = false
     plan.resetsConnections = false
     let agent = try Baton(directory: BatonTests.programs)
-    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace)
     defer { cluster.tearDown() }
     try cluster.settle()
     let waiting = try ResetWatch(in: cluster.lab.clientNamespace)

@@ -178,11 +178,7 @@ extension BatonTests {
     }
 
     private func service(on host: Host, in pair: Cluster<DaemonPlan>) throws -> Service {
-      try Service(
-        on: host,
-        workspace: pair.lab.workspace,
-        fallback: [BatonTests.programs + "/failover-drill", "serve"]
-      )
+      try Service(on: host, workspace: pair.lab.workspace)
     }
 
     // MARK: The files

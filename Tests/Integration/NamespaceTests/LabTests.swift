@@ -20,7 +20,7 @@ struct LabTests {
     defer { workspace.close() }
     let lab = try Lab(workspace: workspace, paths: paths)
     defer { lab.tearDown() }
-    let services = try lab.hosts.map { try Service(on: $0, workspace: workspace, fallback: nil) }
+    let services = try lab.hosts.map { try Service(on: $0, workspace: workspace) }
     defer { services.forEach { $0.end() } }
     try #require(MonotonicClock.wait(atMost: .seconds(5)) { services.allSatisfy(\.isListening) })
     for holder in holders { try address("add", lab.hosts[holder]) }

@@ -26,7 +26,7 @@ struct MoveMeasurementTests {
       interval: BatonTests.interval,
       handovers: 3
     )
-    .run(workspace: workspace, fallbackService: nil) { _ in }
+    .run(workspace: workspace) { _ in }
     #expect(findings.count { $0.passed != nil } == 2)
     #expect(findings.count { $0.passed == nil && $0.figures["low", default: 0] > 0 } == 4)
   }

@@ -64,7 +64,6 @@ extension BatonTests {
       (measurement.events, measurement.runs, measurement.etcd) = ([event], 1, etcd)
       (measurement.interval, measurement.slack) = (BatonTests.interval, BatonTests.slack)
       measurement.duration = .seconds(5)
-      measurement.fallbackService = [BatonTests.programs + "/failover-drill", "serve"]
       let finding = try #require(try measurement.run(workspace: workspace) { _ in }.first)
       let remarks: Comment = "\(finding.measured); allowed: \(finding.budget)"
       #expect(finding.figures["twoHostsMilliseconds"] == 0, remarks)

@@ -76,7 +76,7 @@ struct RealClientTests {
     plan.probes = false
     plan.servers = [server]
     let agent = try Baton(directory: BatonTests.programs)
-    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: nil)
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace)
     defer { cluster.tearDown() }
     try cluster.settle()
     try body(cluster)

@@ -20,7 +20,6 @@ extension BatonTests {
       var upgrade = Upgrade(manner, from: release, to: release)
       upgrade.size = size
       upgrade.interval = .milliseconds(300)
-      upgrade.fallbackService = [BatonTests.programs + "/failover-drill", "serve"]
       let passages = try upgrade.run(workspace: workspace)
       #expect(passages.count == 2)
       for step in passages.flatMap(\.steps) {

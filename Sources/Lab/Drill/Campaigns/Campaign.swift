@@ -26,8 +26,6 @@ package struct Campaign: Sendable {
   package var preempt = false
   /// Whether the agents run with real-time priority.
   package var realtime = false
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
 
   package init(_ kind: Trial.Kind, agent: any FailoverAgent) {
     self.kind = kind

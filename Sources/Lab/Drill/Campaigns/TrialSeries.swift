@@ -145,8 +145,7 @@ struct TrialSeries {
       plan: plan,
       size: plan.hasWitness ? 3 : 2,
       workspace: workspace,
-      number: number,
-      fallbackService: campaign.fallbackService
+      number: number
     ).settled()
     hasGuardian = cluster.orderedDaemons.allSatisfy { !$0.processes(.guardian).isEmpty }
     self.cluster = cluster

@@ -28,8 +28,7 @@ extension Cluster where Plan == ClusterPlan {
     paths: Int = 1,
     size: Int = 2,
     workspace: Workspace,
-    number: Int = 0,
-    fallbackService: [String]?
+    number: Int = 0
   ) throws(DrillError) {
     self.init(in: try Lab(workspace: workspace, number: number, paths: paths, size: size), plan: plan, agent: agent)
     try setUp { () throws(DrillError) in
@@ -37,7 +36,7 @@ extension Cluster where Plan == ClusterPlan {
       if plan.virtualMAC { try lab.fixVirtualMAC() }
       if plan.hasIPv6 { try lab.enableIPv6() }
       if plan.hasRoute { try lab.moveClientAway() }
-      try startServices([.web] + plan.servers, on: hosts, fallback: fallbackService)
+      try startServices([.web] + plan.servers, on: hosts)
       for host in hosts {
         try start(on: host)
         // Without preemption the first master stays, so the best host must come up first.

@@ -106,15 +106,11 @@ package final class Cluster<Plan: ClusterSetup> {
   }
 
   /// Starts servers on each of some hosts, and waits until all listen.
-  ///
-  /// - Parameter fallback: The web server to use where nginx is not installed; see `Service`.
-  package func startServices(_ servers: [Server] = [.web], on hosts: [Host], fallback: [String]? = nil)
-    throws(DrillError)
-  {
+  package func startServices(_ servers: [Server] = [.web], on hosts: [Host]) throws(DrillError) {
     var started: [Service] = []
     for host in hosts {
       for server in servers {
-        let service = try Service(server, on: host, workspace: lab.workspace, fallback: server == .web ? fallback : nil)
+        let service = try Service(server, on: host, workspace: lab.workspace)
         services[host.name, default: [:]][server] = service
         started.append(service)
       }

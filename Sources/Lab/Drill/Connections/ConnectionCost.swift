@@ -11,22 +11,20 @@ struct ConnectionCost {
   let interval: Duration
   /// How long each processor time is measured.
   let window: Duration
-  let fallbackService: [String]?
 
   private static let connections: Int = 10_000
 
   func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    let own = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let own = try Cluster(agent: agent, plan: plan, workspace: workspace)
     defer { own.tearDown() }
     plan.resetsConnections = baseline != nil
     let other = try Cluster(
       agent: baseline ?? agent,
       plan: plan,
       workspace: workspace,
-      number: 1,
-      fallbackService: fallbackService
+      number: 1
     )
     defer { other.tearDown() }
     try own.settle()

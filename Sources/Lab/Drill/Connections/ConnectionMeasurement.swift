@@ -16,8 +16,6 @@ package struct ConnectionMeasurement: Sendable {
   package var sizes: [Int] = [10_000, 100_000]
   /// How long each processor time is measured.
   package var window: Duration = .seconds(10)
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
 
   /// Baton promises to reset this many clients within `bound`.
   private static let promised: Int = 1_000
@@ -65,8 +63,7 @@ package struct ConnectionMeasurement: Sendable {
       agent: agent,
       baseline: baseline,
       interval: interval,
-      window: window,
-      fallbackService: fallbackService
+      window: window
     )
     return findings + (try cost.run(workspace: workspace, narrate: narrate))
   }
@@ -90,7 +87,7 @@ package struct ConnectionMeasurement: Sendable {
     // Ride-through would delay the resets that are timed here.
     plan.rideThrough = .zero
     plan.probes = false
-    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace)
     defer { cluster.tearDown() }
     if move == .filteredPowerOff { try Self.dropInvalidPackets(in: cluster.lab.clientNamespace) }
     try cluster.settle()

@@ -14,8 +14,6 @@ package struct DrainMeasurement: Sendable {
   /// How many handovers there are. keepalived has to be stopped and started for a move, so it makes a tenth as many.
   package var moves: Int = 100
   package var virtualMAC: Bool = false
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
 
   private static let drain: Duration = .seconds(30)
   /// Shorter than most connections of the load that stay open, so that drains overlap.
@@ -92,8 +90,7 @@ package struct DrainMeasurement: Sendable {
       agent: agent,
       plan: plan,
       size: hosts,
-      workspace: workspace,
-      fallbackService: fallbackService
+      workspace: workspace
     )
     defer { cluster.tearDown() }
     try cluster.settle()

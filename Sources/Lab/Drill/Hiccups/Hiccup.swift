@@ -34,7 +34,7 @@ package enum Hiccup: String, CaseIterable, Sendable {
     guard Tool.find("nginx") != nil else { throw DrillError("find", "nginx", "not installed") }
     var plan: ClusterPlan = plan
     plan.hasIPv6 = true
-    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: nil).settled()
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace).settled()
     return try cluster.setUp { () throws(DrillError) in
       (cluster, try Load(.checked(to: addresses, turns: turns), in: cluster))
     }

@@ -62,7 +62,7 @@ struct PowerFailure {
 
   private func serviceOutage(_ contender: LoadContender, _ workspace: Workspace) throws(DrillError) -> Duration {
     let plan: ClusterPlan = setup.plan(for: contender, interval: interval)
-    let cluster = try Cluster(agent: contender.agent, plan: plan, workspace: workspace, fallbackService: nil).settled()
+    let cluster = try Cluster(agent: contender.agent, plan: plan, workspace: workspace).settled()
     defer { cluster.tearDown() }
     try cluster.startClient()
     // The fault comes at a random point between two advertisements.

@@ -14,8 +14,6 @@ package struct FloodMeasurement: Sendable {
   /// How long each flood lasts.
   package var duration: Duration = .seconds(10)
   package var kinds = FloodKind.allCases
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
 
   package init(agent: Baton) { self.agent = agent }
 
@@ -84,7 +82,7 @@ package struct FloodMeasurement: Sendable {
 
   private func flood(_ kind: FloodKind, _ plan: ClusterPlan, _ workspace: Workspace) throws(DrillError) -> Outcome {
     // Agents that have lost a lease hold back for a while, so each flood gets fresh agents.
-    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace)
     defer { cluster.tearDown() }
     try cluster.settle()
     let hosts = cluster.hosts

@@ -11,7 +11,6 @@ package struct MemoryMeasurement: Sendable {
   package var operations = 2_000
   /// How many files of 1 MiB the full journal has.
   package var files = 16
-  package var fallbackService: [String]?
 
   /// The allowed growth of the heap in the second round, and of the peak during a report, in KiB.
   private static let growthBudget = 256
@@ -38,7 +37,7 @@ package struct MemoryMeasurement: Sendable {
     var plan = ClusterPlan(interval: .milliseconds(300))
     plan.probes = false
     plan.preempt = false
-    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace)
     defer { cluster.tearDown() }
     try cluster.settle()
     let pids: [Int] = cluster.hosts.compactMap { try? agent.client(of: $0).status().lease.agent }

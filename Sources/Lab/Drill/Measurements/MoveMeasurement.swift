@@ -25,7 +25,7 @@ package struct MoveMeasurement: Sendable {
     (self.agents, self.interval, self.handovers) = (agents, interval, handovers)
   }
 
-  package func run(workspace: Workspace, fallbackService: [String]?, narrate: (String) -> Void) throws(DrillError)
+  package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError)
     -> [Finding]
   {
     if !Precedence.take(Precedence.hosts) { narrate("moves: without real-time priority, gaps may appear too short") }
@@ -39,8 +39,7 @@ package struct MoveMeasurement: Sendable {
         agent: agent,
         plan: plan,
         workspace: workspace,
-        number: lab,
-        fallbackService: fallbackService
+        number: lab
       )
       clusters.append(cluster)
       try cluster.settle()

@@ -13,8 +13,6 @@ package struct ProbeMeasurement: Sendable {
   package var interval = ClusterSettings.defaultInterval
   /// How long the use of resources is measured.
   package var duration: Duration = .seconds(60)
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
 
   /// The most processor time that a thousand probes may take at one attempt each in a second, in percent of one core.
   /// It includes the messages between the agent and the unprivileged prober.
@@ -36,7 +34,7 @@ package struct ProbeMeasurement: Sendable {
       plan.manyProbes = kind.map { ClusterPlan.ManyProbes(kind: $0, count: probes) }
       let title = kind.map { "\(probes) \($0.rawValue) probes" } ?? "no probes"
       narrate("probes: \(title) in \(plan.groups) groups, \(duration.readable)")
-      let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+      let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace)
       defer { cluster.tearDown() }
       try cluster.settle()
       for use in ResourceUse.measure(on: cluster, for: duration) {

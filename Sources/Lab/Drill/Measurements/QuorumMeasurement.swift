@@ -46,7 +46,6 @@ package struct QuorumMeasurement: Sendable {
   package var slack: Duration = .zero
   /// How long frames are lost, and etcd is away.
   package var duration: Duration = .seconds(20)
-  package var fallbackService: [String]?
   /// Another product to compare with, on two hosts and for the events that need no witness.
   package var yardstick: (any FailoverAgent)?
 
@@ -83,8 +82,7 @@ package struct QuorumMeasurement: Sendable {
         agent: agent,
         plan: plan,
         size: 3,
-        workspace: workspace,
-        fallbackService: fallbackService
+        workspace: workspace
       )
       defer { cluster.tearDown() }
       try cluster.settle()
@@ -133,8 +131,7 @@ package struct QuorumMeasurement: Sendable {
       agent: agent,
       plan: plan,
       size: hosts,
-      workspace: workspace,
-      fallbackService: fallbackService
+      workspace: workspace
     )
     defer { cluster.tearDown() }
     try cluster.settle()

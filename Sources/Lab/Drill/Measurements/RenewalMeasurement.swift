@@ -15,8 +15,6 @@ package struct RenewalMeasurement: Sendable {
   package var interval: Duration = ClusterSettings.defaultInterval
   /// How long each idle agent is measured.
   package var duration: Duration = .seconds(60)
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
 
   private static let addresses = 60_000
   private static let rounds = 5
@@ -104,6 +102,6 @@ package struct RenewalMeasurement: Sendable {
   {
     var plan: ClusterPlan = plan
     plan.probes = false
-    return try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService).settled()
+    return try Cluster(agent: agent, plan: plan, workspace: workspace).settled()
   }
 }

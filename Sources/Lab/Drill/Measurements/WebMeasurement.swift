@@ -12,7 +12,6 @@ package struct WebMeasurement: Sendable {
   package var interval: Duration = .milliseconds(10)
   /// How long each part lasts.
   package var duration: Duration = .seconds(30)
-  package var fallbackService: [String]?
 
   package init(agent: Baton) { self.agent = agent }
 
@@ -66,7 +65,7 @@ package struct WebMeasurement: Sendable {
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var plan = ClusterPlan(interval: interval)
     plan.probes = false
-    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace)
     defer { cluster.tearDown() }
     try cluster.settle()
     narrate("web: nobody looks")

@@ -25,8 +25,6 @@ package struct DrillSuite {
   package var virtualMAC = false
   /// Whether only the route of the group leads to the clients.
   package var hasRoute = false
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
 
   package init(agents: [any FailoverAgent]) {
     self.agents = agents
@@ -173,7 +171,6 @@ package struct DrillSuite {
       exercise.hasRoute = hasRoute
       // Each run has its own part of the time between two heartbeats.
       exercise.phase = (Double(number % repeats) + .random(in: 0..<1)) / Double(repeats)
-      exercise.fallbackService = fallbackService
       exercise.narrate = { narrate("  " + $0) }
       let run: ScenarioRun.Watched = exercise.attempt(workspace: workspace)
       switch run.outcome {

@@ -19,8 +19,6 @@ package struct ScenarioRun {
   package var virtualMAC = false
   /// Whether only the route of the group leads to the clients.
   package var hasRoute = false
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
   /// Receives progress messages.
   package var narrate: (String) -> Void = { _ in }
 
@@ -69,8 +67,7 @@ package struct ScenarioRun {
       agent: agent,
       plan: plan,
       paths: scenario.paths,
-      workspace: workspace,
-      fallbackService: fallbackService
+      workspace: workspace
     )
     defer { cluster.tearDown() }
     let attacker = scenario == .attack ? try Attacker(in: cluster.lab) : nil

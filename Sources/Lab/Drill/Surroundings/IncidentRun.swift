@@ -11,8 +11,6 @@ struct IncidentRun: Sendable {
   let surroundings: Surroundings
   let incident: Incident
   let agent: any DefaultAgent
-  /// The server to use where nginx is not installed; see `Service`.
-  let fallbackService: [String]?
   /// Where to keep the agents' logs, as the start of a file name.
   let logPrefix: String?
 
@@ -33,7 +31,7 @@ struct IncidentRun: Sendable {
     let plan = DefaultSetup(probes: incident == .serviceCrash)
     let cluster = Cluster(of: hosts, in: site, plan: plan, agent: agent, product: agent.name)
     built = cluster
-    try cluster.startServices(on: site.servers, fallback: fallbackService)
+    try cluster.startServices(on: site.servers)
     for host in hosts.prefix(incident == .preemptiveReturn ? 1 : 2) { try cluster.start(on: host) }
     try settle(cluster)
     step.reach(.started, as: number)

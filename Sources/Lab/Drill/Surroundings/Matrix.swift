@@ -13,8 +13,6 @@ package struct Matrix {
   package var repeats = 1
   /// Whether waits and reconnects count, or only connections and masters.
   package var judgesTimes = true
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
   /// An existing directory for the agents' logs.
   package var logDirectory: String?
   private let baton: Baton
@@ -107,7 +105,6 @@ package struct Matrix {
         surroundings: row.surroundings,
         incident: row.incident,
         agent: agent,
-        fallbackService: fallbackService,
         logPrefix: logDirectory.map { "\($0)/\(row.surroundings.rawValue).\(row.incident.rawValue)" }
       )
     }

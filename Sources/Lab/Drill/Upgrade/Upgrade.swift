@@ -47,8 +47,6 @@ package struct Upgrade: Sendable {
   package var newLine = ""
   /// The time between two heartbeats.
   package var interval = ClusterSettings.defaultInterval
-  /// The server to use where nginx is not installed; see `Service`.
-  package var fallbackService: [String]?
   /// Receives progress messages.
   package var narrate: (@Sendable (String) -> Void) = { _ in }
 
@@ -103,8 +101,7 @@ package struct Upgrade: Sendable {
       agent: old.agent,
       plan: ClusterPlan(interval: interval),
       size: size,
-      workspace: workspace,
-      fallbackService: fallbackService
+      workspace: workspace
     )
     defer { cluster.tearDown() }
     try cluster.settle()

@@ -26,7 +26,6 @@ package struct VRRPMeasurement: Sendable {
   package var forms = VRRPForm.allCases
   package var events = Event.allCases
   package var runs = 1
-  package var fallbackService: [String]?
 
   package init(agent: Baton) { self.agent = agent }
 
@@ -84,7 +83,7 @@ package struct VRRPMeasurement: Sendable {
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
     let plan = ClusterPlan(interval: .seconds(1))
-    let cluster = try Cluster(agent: pair, plan: plan, workspace: workspace, fallbackService: fallbackService)
+    let cluster = try Cluster(agent: pair, plan: plan, workspace: workspace)
     defer { cluster.tearDown() }
     try cluster.settle()
     try prepare(event, cluster)

@@ -5,7 +5,7 @@ import Glibc
 
 /// A server of some product.
 package enum Server: String, Sendable {
-  /// The clients' web server, on port 80.
+  /// The clients' web server, on port 80: nginx, or `WebServer` where that is not installed.
   case web
   /// A second nginx, which stands behind a proxy.
   case nginx
@@ -30,16 +30,13 @@ package enum Server: String, Sendable {
   }
 
   /// Prepares the server's directory, and returns its command line.
-  ///
-  /// - Parameter fallback: The command line of a web server to use where nginx is not installed; see `Service`.
-  func command(on host: Host, fallback: [String]?) throws(DrillError) -> [String] {
+  func command(on host: Host) throws(DrillError) -> [String] {
     let directory = directory(on: host)
     try Files.makeDirectory(directory)
     switch self {
     case .web:
       if let nginx = Tool.find("nginx") { return try nginxCommand(nginx, on: host, name: host.name) }
-      if let fallback { return fallback + [host.name, directory + "/sick"] }
-      throw DrillError("find", "nginx", "not installed")
+      return [try Privilege.programDirectory() + "/failover-drill", "serve", host.name, directory + "/sick"]
     case .nginx: return try nginxCommand("nginx", on: host, name: "well")
     case .redis: return ServerCommand.redis(port: port, in: directory) + ["--protected-mode", "no"]
     case .postgres: return try postgresCommand(in: directory)

@@ -14,25 +14,13 @@ package struct Service: Sendable {
   /// The TCP port that clients ask.
   package static let port = Server.web.port
 
-  /// Starts a server.
-  ///
-  /// - Parameters:
-  ///   - server: Which.
-  ///   - host: The host to start it on.
-  ///   - workspace: Where its process is written down.
-  ///   - fallback: The command line of a web server to use where nginx is not installed: it gets the host's name and
-  ///     the path of the file that makes `/health` fail.
-  package init(
-    _ server: Server = .web,
-    on host: Host,
-    workspace: Workspace,
-    fallback: [String]?
-  ) throws(DrillError) {
+  /// Starts a server on a host.
+  package init(_ server: Server = .web, on host: Host, workspace: Workspace) throws(DrillError) {
     self.server = server
     let directory = server.directory(on: host)
     failureFile = directory + "/sick"
     process = try ChildProcess(
-      try server.command(on: host, fallback: fallback),
+      try server.command(on: host),
       in: host.namespace,
       logPath: directory + "/service.log",
       workspace: workspace
