@@ -29,8 +29,7 @@ package final class Prober: Sendable {
 
   private let attempts = Mutex<[Attempt]>([])
   private let slowestLate = Mutex<Duration>(.zero)
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
 
   /// Starts asking.
   ///
@@ -38,25 +37,19 @@ package final class Prober: Sendable {
   package init(in namespace: String, plan: Plan = Plan()) throws(DrillError) {
     // Growing the array during a run would delay the client.
     attempts.withLock { $0.reserveCapacity(100_000) }
-    let worker = try Worker(in: namespace, realtimePriority: Precedence.client) { [self] () throws(DrillError) in
+    try background.start(in: namespace, realtimePriority: Precedence.client) { [self] () throws(DrillError) in
       var loop = ProbeLoop(plan: plan)
       try loop.run(
-        stopping: { self.stopping.load(ordering: .relaxed) },
+        stopping: { self.background.isStopping },
         report: { finished in self.attempts.withLock { $0 += finished } }
       )
       self.slowestLate.withLock { $0 = loop.late.slowest }
     }
-    self.worker.withLock { $0 = worker }
   }
 
   /// Stops asking and waits for the last answers.
   package func stop() throws(DrillError) -> ClientLog {
-    stopping.store(true, ordering: .relaxed)
-    let worker = worker.withLock { worker in
-      defer { worker = nil }
-      return worker
-    }
-    try worker?.join()
+    try background.stop()
     return ClientLog(attempts.withLock { $0 })
   }
 

@@ -90,8 +90,7 @@ package struct AnswerLog: Hashable, Sendable {
 /// A bystander that asks who has the virtual address.
 package final class ARPWatch: Sendable {
   private let questions = Mutex<[AnswerLog.Question]>([])
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
   private let period: Duration
   /// A move of an address takes two changes of a kernel's table and a datagram between them, more than this; an answer
   /// in an idle lab takes a tenth of it.
@@ -106,21 +105,15 @@ package final class ARPWatch: Sendable {
     self.period = period
     let hardwareAddresses = lab.hosts.map(\.hardwareAddress)
     let ports = oneByOne ? lab.hosts.map { $0.ports[0] } : []
-    let worker = try Worker(in: lab.networkSwitch.namespace, realtimePriority: Precedence.bystander) {
+    try background.start(in: lab.networkSwitch.namespace, realtimePriority: Precedence.bystander) {
       [self] () throws(DrillError) in
       try watch(hardwareAddresses, through: ports)
     }
-    self.worker.withLock { $0 = worker }
   }
 
   /// Stops asking.
   package func stop() throws(DrillError) -> AnswerLog {
-    stopping.store(true, ordering: .relaxed)
-    let worker = worker.withLock { worker in
-      defer { worker = nil }
-      return worker
-    }
-    try worker?.join()
+    try background.stop()
     return AnswerLog(questions: questions.withLock { $0 }, period: period)
   }
 
@@ -180,7 +173,7 @@ package final class ARPWatch: Sendable {
         record(frame, arrival: socket.arrival, asked: asked, cables.isEmpty ? hosts : nil)
       }
       let now = MonotonicClock.now
-      if end == nil && stopping.load(ordering: .relaxed) { end = now + Self.timeout }
+      if end == nil && background.isStopping { end = now + Self.timeout }
       if let end, now >= end { return }
       guard polled[0].revents != 0, timer.expired(), end == nil else { continue }
       let number = questions.withLock { questions in

@@ -10,8 +10,7 @@ import Testbed
 /// Finds the longest time without an echo reply.
 final class Pinger: Sendable {
   private let longest = Mutex<Range<Instant>?>(nil)
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
 
   /// An echo request (RFC 792) without data, whose identifier and sequence number are 0.
   private static let request: [UInt8] = [8, 0, 0xf7, 0xff, 0, 0, 0, 0]
@@ -20,18 +19,16 @@ final class Pinger: Sendable {
 
   /// Starts pinging from a network namespace.
   init(in namespace: String) throws(DrillError) {
-    let worker = try Worker(in: namespace, realtimePriority: Precedence.client) { [self] () throws(DrillError) in
+    try background.start(in: namespace, realtimePriority: Precedence.client) { [self] () throws(DrillError) in
       try ping()
     }
-    self.worker.withLock { $0 = worker }
   }
 
   /// Stops pinging.
   ///
   /// - Returns: The longest time between two replies, or after the last one; nil without a reply.
   func stop() throws(DrillError) -> Range<Instant>? {
-    stopping.store(true, ordering: .relaxed)
-    try worker.withLock { $0.take() }?.join()
+    try background.stop()
     return longest.withLock { $0 }
   }
 
@@ -42,7 +39,7 @@ final class Pinger: Sendable {
     let address = SocketName(IPAddress(Lab.virtualAddress) ?? IPAddress(v4: 0))
     var reply = [UInt8](repeating: 0, count: 128)
     var last: Instant?
-    while !stopping.load(ordering: .relaxed) {
+    while !background.isStopping {
       _ = address.with { sendto(descriptor, Self.request, Self.request.count, 0, $0, $1) }
       let now: Instant = MonotonicClock.now
       if let last { note(last..<now) }

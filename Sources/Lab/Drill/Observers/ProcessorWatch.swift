@@ -11,8 +11,7 @@ import Testbed
 /// Watches whether the processors run what is due.
 final class ProcessorWatch: Sendable {
   private let late = Mutex<[Range<Instant>]>([])
-  private let stopping = Atomic<Bool>(false)
-  private let workers = Mutex<[Worker]>([])
+  private let background = Background()
   private static let period: Duration = .milliseconds(1)
 
   /// Starts watching.
@@ -20,12 +19,11 @@ final class ProcessorWatch: Sendable {
   /// - Parameter agents: The real-time priority of the agents.
   init(before agents: Int32) throws(DrillError) {
     for processor in Self.processors {
-      let worker = try Worker { [self] in
+      try background.start { [self] in
         // Without real-time priority the thread stays unpinned, and waits for any free processor as the agents do.
         if Precedence.take(agents + 1) { Self.stay(on: processor) }
         watch()
       }
-      workers.withLock { $0.append(worker) }
     }
   }
 
@@ -33,18 +31,13 @@ final class ProcessorWatch: Sendable {
   ///
   /// - Returns: When a processor did not run its thread.
   func stop() throws(DrillError) -> Lateness {
-    stopping.store(true, ordering: .relaxed)
-    let workers = workers.withLock { workers in
-      defer { workers = [] }
-      return workers
-    }
-    for worker in workers { try worker.join() }
+    try background.stop()
     return Lateness(late.withLock { $0 })
   }
 
   private func watch() {
     var ran = MonotonicClock.now
-    while !stopping.load(ordering: .relaxed) {
+    while !background.isStopping {
       let due = ran + Self.period
       MonotonicClock.sleep(until: due)
       let now = MonotonicClock.now

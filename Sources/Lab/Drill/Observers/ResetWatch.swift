@@ -13,8 +13,7 @@ final class ResetWatch: Sendable {
   /// The connections that have not ended.
   private let open: Mutex<[Connection]>
   private let resets = Mutex<[Instant]>([])
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
 
   /// The number of connections. It is small, since the watch shares the CPUs with the hosts.
   static let count: Int = 20
@@ -23,8 +22,7 @@ final class ResetWatch: Sendable {
   init(in namespace: String) throws(DrillError) {
     open = Mutex(try Worker.result(in: namespace) { () throws(DrillError) in try Self.connect() })
     opened = MonotonicClock.now
-    let worker = try Worker(realtimePriority: Precedence.bystander) { [self] in watch() }
-    self.worker.withLock { $0 = worker }
+    try background.start(realtimePriority: Precedence.bystander) { [self] in watch() }
   }
 
   /// Whether every client has learnt that its connection is over.
@@ -46,8 +44,7 @@ final class ResetWatch: Sendable {
   /// Stops watching, and gives up the connections that have not ended.
   @discardableResult
   func end() -> [Connection] {
-    stopping.store(true, ordering: .relaxed)
-    try? worker.withLock { $0.take() }?.join()
+    try? background.stop()
     return open.withLock { open in
       defer { open = [] }
       return open
@@ -67,7 +64,7 @@ final class ResetWatch: Sendable {
   /// The server sends nothing unasked, so a socket that becomes readable has ended.
   private func watch() {
     var polled: [pollfd] = open.withLock { $0.map { pollfd(fd: $0.descriptor, events: Int16(POLLIN), revents: 0) } }
-    while !polled.isEmpty, !stopping.load(ordering: .relaxed) {
+    while !polled.isEmpty, !background.isStopping {
       guard poll(&polled, nfds_t(polled.count), 20) > 0 else { continue }
       let now: Instant = MonotonicClock.now
       for entry in polled where entry.revents != 0 {

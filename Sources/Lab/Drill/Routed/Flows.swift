@@ -12,23 +12,20 @@ final class Flows: Sendable {
   static let period: Duration = .milliseconds(5)
 
   private let logs = Mutex<[[Attempt]]>([])
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
 
   /// Starts pinging.
   init(from client: Host, in topology: Topology) throws(DrillError) {
     try topology.shell(on: client, "echo 0 0 > /proc/sys/net/ipv4/ping_group_range")
     let sources: [IPAddress] = client.addresses.compactMap { IPAddress($0) }
-    let worker = try Worker(in: client.namespace, realtimePriority: Precedence.client) {
+    try background.start(in: client.namespace, realtimePriority: Precedence.client) {
       [self] () throws(DrillError) in try ping(from: sources)
     }
-    self.worker.withLock { $0 = worker }
   }
 
   /// Stops pinging, and returns one log for each flow.
   func stop() throws(DrillError) -> [ClientLog] {
-    stopping.store(true, ordering: .relaxed)
-    try worker.withLock { $0.take() }?.join()
+    try background.stop()
     return logs.withLock { $0 }.map { ClientLog($0) }
   }
 
@@ -38,7 +35,7 @@ final class Flows: Sendable {
     for source in sources { flows.append(try Flow(from: source)) }
     // The round is the sequence number.
     for round in 0...UInt16.max {
-      if stopping.load(ordering: .relaxed) { break }
+      if background.isStopping { break }
       let now: Instant = MonotonicClock.now
       for index in flows.indices { flows[index].ping(round, at: now) }
       MonotonicClock.sleep(until: now + Self.period)

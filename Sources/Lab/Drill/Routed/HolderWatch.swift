@@ -14,8 +14,7 @@ import Testbed
 package final class HolderWatch: Sendable {
   /// For each question, a bit for each host that answered in the first round, and in the second.
   private let rounds = Mutex<[(time: Instant, answers: [UInt8])]>([])
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
   private static let period: Duration = .milliseconds(5)
   /// The firewall mark and the routing table that lead to the first host.
   private static let firstMark: Int = 100
@@ -34,16 +33,14 @@ package final class HolderWatch: Sendable {
     }
     try lab.shell(on: lab.router, script.joined(separator: "\n"))
     let count: Int = lab.hosts.count
-    let worker = try Worker(in: lab.router.namespace, realtimePriority: Precedence.bystander) {
+    try background.start(in: lab.router.namespace, realtimePriority: Precedence.bystander) {
       [self] () throws(DrillError) in try watch(address, hosts: count)
     }
-    self.worker.withLock { $0 = worker }
   }
 
   /// Stops asking.
   package func stop() throws(DrillError) -> AnswerLog {
-    stopping.store(true, ordering: .relaxed)
-    try worker.withLock { $0.take() }?.join()
+    try background.stop()
     let questions: [AnswerLog.Question] = rounds.withLock { $0 }.map { time, answers in
       AnswerLog.Question(time: time, answered: answers[0] | answers[1], prompt: answers[0] & answers[1])
     }
@@ -58,7 +55,7 @@ package final class HolderWatch: Sendable {
     defer { close(descriptor) }
     let name = SocketName(address)
     var buffer = [UInt8](repeating: 0, count: 256)
-    while !stopping.load(ordering: .relaxed) {
+    while !background.isStopping {
       let now: Instant = MonotonicClock.now
       let number: Int = rounds.withLock { rounds in
         rounds.append((now, [0, 0]))

@@ -17,21 +17,18 @@ final class RouterWatch: Sendable {
   }
 
   private let messages = Mutex<[Message]>([])
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
 
   /// Starts watching.
   init(on router: Host) throws(DrillError) {
-    let worker = try Worker(in: router.namespace, realtimePriority: Precedence.bystander) {
+    try background.start(in: router.namespace, realtimePriority: Precedence.bystander) {
       [self] () throws(DrillError) in try watch()
     }
-    self.worker.withLock { $0 = worker }
   }
 
   /// Stops watching.
   func stop() throws(DrillError) {
-    stopping.store(true, ordering: .relaxed)
-    try worker.withLock { $0.take() }?.join()
+    try background.stop()
   }
 
   /// From a host's first announcement of a VIP to the first route for it through that host; nil unless both were seen.
@@ -72,7 +69,7 @@ final class RouterWatch: Sendable {
     guard bound == 0 else { throw .system("listen to", "the router's routes") }
     var polled: [pollfd] = sockets.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
     var buffer = [UInt8](repeating: 0, count: 65_536)
-    while !stopping.load(ordering: .relaxed) {
+    while !background.isStopping {
       guard poll(&polled, 2, 20) > 0 else { continue }
       for descriptor in sockets {
         while case let count = recv(descriptor, &buffer, buffer.count, 0), count > 0 {

@@ -55,8 +55,7 @@ enum Forgery: String, CaseIterable, Sendable {
 /// The attacker's host: records from the start, attacks when told to.
 package final class Attacker: Sendable {
   private let attacking = Atomic<Bool>(false)
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
   private let sent = Mutex<[Forgery: Int]>([:])
   private let recorded = Atomic<Int>(0)
 
@@ -68,10 +67,9 @@ package final class Attacker: Sendable {
   /// Starts to record.
   package init(in lab: Lab) throws(DrillError) {
     let ports = lab.hosts.map { ($0.hardwareAddress, $0.ports[0]) }
-    let worker = try Worker(in: lab.networkSwitch.namespace, realtimePriority: 5) { [self] () throws(DrillError) in
+    try background.start(in: lab.networkSwitch.namespace, realtimePriority: 5) { [self] () throws(DrillError) in
       try run(ports)
     }
-    self.worker.withLock { $0 = worker }
   }
 
   /// Starts to attack with everything recorded so far and from now on.
@@ -83,12 +81,7 @@ package final class Attacker: Sendable {
   ///
   /// - Returns: What she did, in a line.
   package func stop() throws(DrillError) -> String {
-    stopping.store(true, ordering: .relaxed)
-    let worker = worker.withLock { worker in
-      defer { worker = nil }
-      return worker
-    }
-    try worker?.join()
+    try background.stop()
     let counts = sent.withLock { sent in
       Forgery.allCases.map { "\(sent[$0] ?? 0) × \($0.rawValue)" }.joined(separator: ", ")
     }
@@ -106,7 +99,7 @@ package final class Attacker: Sendable {
     var polled = [pollfd(fd: timer.descriptor, events: Int16(POLLIN), revents: 0)]
     polled += sockets.map { pollfd(fd: $0.socket.descriptor, events: Int16(POLLIN), revents: 0) }
     var archive: [Datagram] = []
-    while !stopping.load(ordering: .relaxed) {
+    while !background.isStopping {
       if poll(&polled, nfds_t(polled.count), 100) < 0 && errno != EINTR { return }
       let isAttacking = attacking.load(ordering: .relaxed)
       for (_, socket) in sockets {

@@ -5,7 +5,6 @@
 import Base
 import CLinux
 import Glibc
-import Synchronization
 import Testbed
 
 /// Delays the frames of one switch port in both directions. A switch can have one.
@@ -16,8 +15,7 @@ final class DelayLine: Sendable {
     let exit: PacketSocket
   }
 
-  private let stopping = Atomic<Bool>(false)
-  private let worker = Mutex<Worker?>(nil)
+  private let background = Background()
 
   /// The length of `struct virtio_net_hdr`, which precedes each frame.
   private static let headerLength = 10
@@ -46,7 +44,7 @@ final class DelayLine: Sendable {
       }
       """
     try SurroundedLab.nft(bypass, in: networkSwitch.namespace)
-    let worker = try Worker(in: networkSwitch.namespace, realtimePriority: Precedence.client) {
+    try background.start(in: networkSwitch.namespace, realtimePriority: Precedence.client) {
       [self] () throws(DrillError) in
       let near: PacketSocket = try Self.open("near")
       defer { near.close() }
@@ -54,12 +52,10 @@ final class DelayLine: Sendable {
       defer { far.close() }
       relay(between: near, and: far, after: delay)
     }
-    self.worker.withLock { $0 = worker }
   }
 
   func stop() {
-    stopping.store(true, ordering: .relaxed)
-    try? worker.withLock { $0.take() }?.join()
+    try? background.stop()
   }
 
   /// A veth leaves TCP's checksum unfinished. The header of `PACKET_VNET_HDR` carries that fact to the other side.
@@ -77,7 +73,7 @@ final class DelayLine: Sendable {
   private func relay(between near: PacketSocket, and far: PacketSocket, after delay: Duration) {
     var polled: [pollfd] = [near, far].map { pollfd(fd: $0.descriptor, events: Int16(POLLIN), revents: 0) }
     var queue: [Frame] = []
-    while !stopping.load(ordering: .relaxed) {
+    while !background.isStopping {
       let pause: Duration = queue.first.map { max($0.due - MonotonicClock.now, .zero) } ?? .milliseconds(50)
       poll(&polled, 2, Int32(pause.milliseconds.rounded(.up)))
       for (entry, exit) in [(near, far), (far, near)] {
