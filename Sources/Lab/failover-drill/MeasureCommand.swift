@@ -10,16 +10,6 @@ import Testbed
 extension FloodKind: ExpressibleByArgument {}
 extension VRRPForm: ExpressibleByArgument {}
 
-extension QuorumMeasurement.Event: ExpressibleByArgument {
-  package init?(argument: String) {
-    guard let event = Self.allCases.first(where: { $0.name == argument }) else { return nil }
-    self = event
-  }
-
-  package static var allValueStrings: [String] { allCases.map(\.name) }
-  package static var allValueDescriptions: [String: String] { [:] }
-}
-
 struct MeasureCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "measure",
@@ -63,8 +53,8 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "How often each event is measured. (default: quorum, vrrp 11; routed 1; hiccups 5 power-offs; load 5)")
   var runs: Int?
 
-  @Option(name: .customLong("event"), help: "With quorum: what happens; may be repeated. All events unless given.")
-  var events: [QuorumMeasurement.Event] = []
+  @Option(name: .customLong("event"), help: "With quorum and vrrp: what happens; may be repeated. All unless given.")
+  var events: [String] = []
 
   @Option(help: "With quorum: have so many members of etcd in place of the witness, 1 or 3.")
   var etcd: Int?
@@ -226,23 +216,9 @@ struct MeasureCommand: ParsableCommand {
     measurement.runs = runs ?? Self.defaultRuns
     measurement.duration = duration.duration
     measurement.yardstick = site.keepalived
-    if let etcd {
-      // An etcd cluster of one member cannot elect another leader.
-      measurement.events = QuorumMeasurement.Event.allCases.filter {
-        etcd > 1 || ![.leaderDies, .leaderHangs].contains($0)
-      }
-      measurement.etcd = EtcdPlan(members: etcd, speaksTLS: tls)
-      measurement.measuresRest = events.isEmpty
-      if dropsWithoutEtcd {
-        measurement.events = [.powerOff, .masterAlone, .handover, .stop, .etcdAway]
-        measurement.etcd?.onLoss = "drop"
-      }
-    }
-    if let odd = events.first(where: { !measurement.events.contains($0) }) {
-      let known = measurement.events.map(\.name).joined(separator: ", ")
-      throw DrillError("measure", odd.name, "with these options there is only \(known); see --etcd")
-    }
-    if !events.isEmpty { measurement.events = events }
+    measurement.events = events
+    measurement.etcd = etcd.map { EtcdPlan(members: $0, speaksTLS: tls) }
+    if dropsWithoutEtcd { measurement.etcd?.onLoss = "drop" }
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }
 
@@ -256,6 +232,7 @@ struct MeasureCommand: ParsableCommand {
   private func vrrp(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
     var measurement = VRRPMeasurement(agent: try Baton(directory: site.programs))
     if !forms.isEmpty { measurement.forms = forms }
+    measurement.events = events
     measurement.runs = runs ?? Self.defaultRuns
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }

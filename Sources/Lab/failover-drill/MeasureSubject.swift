@@ -28,12 +28,12 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
 
     quorum: partitions, deaths and planned moves of two hosts with a witness, each --runs times: how long clients have no \
     answer, and whether two hosts ever answer. keepalived goes through the same on two hosts, if it is installed. With \
-    --etcd, etcd has the place of the witness.
+    --etcd, etcd has the place of the witness. --event selects a case, such as power-off; an unknown name lists them all.
 
     witness: the processor time and the memory of a witness in one cluster and in fifty.
 
     vrrp: two hosts of which one runs Baton and the other one keepalived, or FRR's vrrpd if it is installed, in each --form of \
-    VRRP: how long clients have no answer and two hosts answer, beside keepalived on both.
+    VRRP: how long clients have no answer and two hosts answer, beside keepalived on both. --event selects a case.
 
     files: the processor time of `baton check` and `baton import` for 1000 and 10000 groups, which must grow linearly. \
     --groups measures other numbers.

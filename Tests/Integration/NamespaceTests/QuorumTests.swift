@@ -9,35 +9,35 @@ extension BatonTests {
   struct QuorumTests {
     @Test(
       "However the network splits, one host answers, and never two",
-      arguments: [.masterAlone, .betweenBoth] as [QuorumMeasurement.Event]
+      arguments: ["master-alone", "between-both"]
     )
-    func partitions(event: QuorumMeasurement.Event) throws { try live(through: event) }
+    func partitions(event: String) throws { try live(through: event) }
 
     @Test(
       "The same through deaths and planned moves",
-      arguments: [.standbyAlone, .witnessReturns, .twoDie, .handover, .failedProbe] as [QuorumMeasurement.Event]
+      arguments: ["standby-alone", "witness-returns", "two-die", "handover", "failed-probe"]
     )
-    func furtherEvents(event: QuorumMeasurement.Event) throws { try live(through: event) }
+    func furtherEvents(event: String) throws { try live(through: event) }
 
     @Test("A standby takes over with the vote of etcd, over TLS")
-    func etcd() throws { try live(through: .powerOff, etcd: EtcdPlan(members: 1, speaksTLS: true)) }
+    func etcd() throws { try live(through: "power-off", etcd: EtcdPlan(members: 1, speaksTLS: true)) }
 
     @Test(
       "With etcd in place of the witness, one host answers too",
-      arguments: [.masterAlone, .betweenBoth, .handover] as [QuorumMeasurement.Event]
+      arguments: ["master-alone", "between-both", "handover"]
     )
-    func etcdEvents(event: QuorumMeasurement.Event) throws {
+    func etcdEvents(event: String) throws {
       try live(through: event, etcd: EtcdPlan(members: 1, speaksTLS: false))
     }
 
     @Test(
       "The same when etcd itself fails",
-      arguments: [.witnessReturns, .etcdAway, .leaderDies] as [QuorumMeasurement.Event]
+      arguments: ["witness-returns", "etcd-away", "leader-dies"]
     )
-    func etcdFaults(event: QuorumMeasurement.Event) throws {
-      var etcd = EtcdPlan(members: event == .leaderDies ? 3 : 1, speaksTLS: false)
+    func etcdFaults(event: String) throws {
+      var etcd = EtcdPlan(members: event == "leader-dies" ? 3 : 1, speaksTLS: false)
       // etcd takes one to two seconds for each attempt to elect a leader, which the default lease does not always outlast.
-      if event == .leaderDies { etcd.lease = .seconds(8) }
+      if event == "leader-dies" { etcd.lease = .seconds(8) }
       try live(through: event, etcd: etcd)
     }
 
@@ -57,7 +57,7 @@ extension BatonTests {
       #expect(findings.allSatisfy { $0.passed ?? $0.budget.isEmpty }, "\(table)")
     }
 
-    private func live(through event: QuorumMeasurement.Event, etcd: EtcdPlan? = nil) throws {
+    private func live(through event: String, etcd: EtcdPlan? = nil) throws {
       let workspace = try Workspace()
       defer { workspace.close() }
       var measurement = QuorumMeasurement(agent: try Baton(directory: BatonTests.programs))

@@ -102,6 +102,13 @@ extension Cluster where Plan == ClusterPlan {
     expect("\(hosts.map(\.name).joined(separator: " and ")) to answer for the address") { isAnswered(by: hosts) }
   }
 
+  /// Expects exactly one host to answer for the VIP, whichever it is.
+  func expectOneHost() {
+    expect("one host alone to answer for the address") {
+      hosts.contains { isAnswered(by: [$0], for: .milliseconds(100)) }
+    }
+  }
+
   /// Expects the client to get answers, if it was started.
   func expectAnswers() {
     expect("the client to get answers") { prober?.isAnswered ?? true }

@@ -7,85 +7,183 @@ import Settings
 import Testbed
 
 package struct QuorumMeasurement: Sendable {
-  /// A fault among three hosts, of which alpha is master and the last one a witness.
-  package enum Event: String, CaseIterable, Sendable {
-    case powerOff = "the master's host loses power"
-    case masterAlone = "the master is cut off from both"
-    case standbyAlone = "the standby is cut off from both"
-    case betweenBoth = "master and standby do not hear each other"
-    case oneWay = "nobody hears the master, and it hears all"
-    case witnessDies = "the witness dies"
-    case witnessReturns = "the witness dies and returns"
-    case twoDie = "the witness dies, then the master's host, and the witness returns"
-    case loss = "30 % of all frames are lost"
-    case handover = "the operator moves the address"
-    case stop = "the master's agent is stopped"
-    case failedProbe = "the master's probe fails"
-    // The remaining events need etcd.
-    case etcdAway = "etcd does not answer for a while"
-    case leaderDies = "the standby's host loses power, then etcd's leader dies"
-    case leaderHangs = "the standby's host loses power, then etcd's leader hangs"
-    case slowEtcd = "the standby's host loses power, and etcd takes up to 30 ms for each step"
-
-    /// The event's name on the command line, such as `power-off`.
-    package var name: String { "\(self)".map { $0.isUppercase ? "-" + $0.lowercased() : "\($0)" }.joined() }
-
-    /// The events that need no etcd.
-    package static let ofWitness = allCases.filter { ![.etcdAway, .leaderDies, .leaderHangs, .slowEtcd].contains($0) }
-  }
-
   let agent: Baton
-  package var events = Event.ofWitness
+  /// The names of the cases to run; all if empty.
+  package var events: [String] = []
   /// The etcd cluster that takes the place of the witness.
   package var etcd: EtcdPlan?
-  /// Whether to measure as well what etcd costs while nothing happens.
-  package var measuresRest = false
   package var interval = ClusterSettings.defaultInterval
   package var runs = 5
-  /// An allowance for a busy machine. It widens the outage budget and no other.
+  /// An allowance for a busy machine; see `CaseRunner`.
   package var slack: Duration = .zero
   /// How long frames are lost, and etcd is away.
   package var duration: Duration = .seconds(20)
-  /// Another product to compare with, on two hosts and for the events that need no witness.
+  /// Another product to compare with, on two hosts and in the cases that need no voter.
   package var yardstick: (any FailoverAgent)?
 
   package init(agent: Baton) { self.agent = agent }
 
-  /// Measures each event several times, each time in a fresh lab.
   package func run(workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
+    let runner = CaseRunner(workspace: workspace, runs: runs, rest: interval * 4 + .milliseconds(500), slack: slack)
+    let quorum: Contender = trio(with: etcd)
     var findings: [Finding] = []
-    for event in events {
-      narrate("quorum: \(event.rawValue)")
-      let measured = try measure(event, agent, hosts: 3, workspace)
-      var other: [Measurement] = []
-      if let yardstick, event.isOfPairs { other = try measure(event, yardstick, hosts: 2, workspace) }
-      findings.append(finding(event, measured, beside: other))
+    for row in try cases.filter(quorum.canRun).named(events) {
+      let outcome: CaseRunner.Outcome = try runner.run(row, on: quorum, narrate: narrate)
+      findings.append(outcome.finding)
       // With fewer runs, the medians would depend too much on when the fault fell between two heartbeats.
-      if event == .powerOff, etcd == nil, runs >= 5 {
-        findings.append(comparison(of: measured, withPair: try measure(event, agent, hosts: 2, workspace)))
+      if row.name == "power-off", etcd == nil, runs >= 5 {
+        findings.append(comparison(of: outcome, with: try runner.run(row, on: pair(of: agent), narrate: narrate)))
+      }
+      if let other = yardstick.map(pair), other.canRun(row) {
+        findings.append(try runner.run(row, on: other, narrate: narrate).finding)
       }
     }
-    if measuresRest {
-      narrate("quorum: \(duration.readable) of rest, with etcd and with a witness")
+    if etcd != nil, events.isEmpty {
+      narrate("\(duration.readable) of rest, with etcd and with a witness")
       findings.append(try costAtRest(workspace))
     }
     return findings
+  }
+
+  // MARK: - Contenders
+
+  private func trio(with etcd: EtcdPlan?) -> Contender {
+    var plan = ClusterPlan(interval: interval)
+    (plan.hasWitness, plan.etcd) = (true, etcd)
+    var contender = Contender(agent: agent, plan: plan, features: [.voter])
+    if let etcd { contender.features.formUnion(etcd.members > 1 ? [.etcd, .etcdElection] : [.etcd]) }
+    return contender
+  }
+
+  private func pair(of agent: any FailoverAgent) -> Contender {
+    Contender(agent: agent, plan: ClusterPlan(interval: interval), title: "\(agent.name), two hosts", isJudged: false)
+  }
+
+  // MARK: - Cases
+
+  /// Whether the master drops the VIP while etcd is away.
+  private var drops: Bool { etcd?.onLoss == "drop" }
+
+  private var cases: [Case] {
+    let detection: Duration = Timing(interval: interval).detectionTime()
+    // With `drop`, the end of a host waits for that of its lease, and each move for a write.
+    let unplanned: Duration = detection + .milliseconds(20) + (drops ? .milliseconds(2_500) : .zero)
+    // The successor needs a vote, so a planned move may take 2 ms longer than in a pair.
+    let planned: Duration = .milliseconds(6) + (drops ? .milliseconds(20) : .zero)
+    let moves: [Case] = [
+      Case("power-off", "the master's host loses power", ends: .onBeta, within: unplanned) {
+        [.inject(.powerOff($0.alpha))]
+      },
+      Case("master-alone", "the master is cut off from the others", ends: .onBeta, within: unplanned) {
+        [.inject(.cut($0.alpha, from: [$0.beta, $0.voter]))]
+      },
+      Case("handover", "the operator moves the address", ends: .onBeta, within: planned, needs: .voter) {
+        [.handOver(from: $0.alpha, to: $0.beta)]
+      },
+      Case("stop", "the master's agent is stopped", ends: .onBeta, within: planned) { [.inject(.stop($0.alpha))] },
+    ]
+    if drops {
+      let outage: Duration = duration + .seconds(1)
+      let away = Case("etcd-away", "etcd hangs for a while", ends: .onAlpha, within: outage, needs: .etcd) {
+        [.inject(.freeze($0.voter)), .expect([]), .wait(duration), .expect([]), .heal]
+      }
+      return moves + [away]
+    }
+    let pause: Duration = interval * 5
+    // Without a majority no host answers. Then the witness begins.
+    let twoDeaths: Duration = pause + detection * 3 + .seconds(1)
+    let furtherMoves: [Case] = [
+      Case("failed-probe", "the master's probe fails", ends: .onBeta, within: planned, needs: .voter) {
+        [.inject(.failHealthCheck($0.alpha))]
+      },
+      Case("one-way", "nobody hears the master, and it hears all", ends: .onBeta, within: unplanned) {
+        [.inject(.oneWay(from: $0.alpha, to: $0.beta)), .inject(.oneWay(from: $0.alpha, to: $0.voter))]
+      },
+      Case("two-die", "witness and master die, the witness returns", ends: .onBeta, within: twoDeaths, needs: .voter) {
+        [
+          .inject(.kill($0.voter)), .wait(pause), .inject(.powerOff($0.alpha)), .wait(pause), .expect([]),
+          .start($0.voter),
+        ]
+      },
+    ]
+    return moves + furtherMoves + casesWithoutMove
+  }
+
+  private var casesWithoutMove: [Case] {
+    let none: Duration = .milliseconds(3)
+    return [
+      Case("standby-alone", "the standby is cut off from the others", ends: .unmoved, within: none, needs: .voter) {
+        [.inject(.cut($0.beta, from: [$0.alpha, $0.voter]))]
+      },
+      Case("between-both", "master and standby do not hear each other", ends: .unmoved, within: none, needs: .voter) {
+        [.inject(.cut($0.alpha, from: [$0.beta]))]
+      },
+      Case("witness-dies", "the witness dies", ends: .unmoved, within: none, needs: .voter) {
+        [.inject(.kill($0.voter))]
+      },
+      Case("witness-returns", "the witness dies and returns", ends: .unmoved, within: none, needs: .voter) {
+        [.inject(.kill($0.voter)), .wait(interval * 5), .start($0.voter)]
+      },
+      Case("loss", "30 % of all frames are lost", ends: .unmoved, within: none, runsOnce: true) { _ in
+        [.inject(.loss(percent: 30)), .wait(duration)]
+      },
+      Case("etcd-away", "etcd hangs for a while", ends: .unmoved, within: none, needs: .etcd) {
+        [.inject(.freeze($0.voter)), .wait(duration), .expect([$0.alpha]), .heal]
+      },
+      Case("leader-dies", "the standby dies, then etcd's leader", ends: .unmoved, within: none, needs: .etcdElection) {
+        [.inject(.powerOff($0.beta)), .wait(interval * 10), signalToLeader(SIGKILL)]
+      },
+      Case("leader-hangs", "the same, but the leader hangs", ends: .unmoved, within: none, needs: .etcdElection) {
+        [.inject(.powerOff($0.beta)), .wait(interval * 10), signalToLeader(SIGSTOP)]
+      },
+      Case("slow-etcd", "the standby dies while etcd keeps stalling", ends: .unmoved, within: none, needs: .etcd) { _ in
+        [.run(Self.loseStandbyWhileEtcdStalls)]
+      },
+    ]
+  }
+
+  private func signalToLeader(_ signal: Int32) -> Case.Step {
+    .run { cluster throws(DrillError) in
+      guard let etcd else { return }
+      let family: [ProcessIdentity] = try cluster.daemon(on: cluster.voter).family
+      try Etcd(plan: etcd, host: cluster.voter).leader(among: family).signal(signal)
+      // By then etcd has elected another leader, and the lease that the old one knew would have expired.
+      MonotonicClock.sleep(for: max(etcd.lease ?? .zero, .seconds(5)))
+    }
+  }
+
+  private static func loseStandbyWhileEtcdStalls(_ cluster: Cluster<ClusterPlan>) throws(DrillError) {
+    let members: [ProcessIdentity] = try cluster.daemon(on: cluster.voter).family.filter { $0.name == "etcd" }
+    guard !members.isEmpty else { throw DrillError("find", "etcd", "it does not run") }
+    for step in 0..<100 {
+      members.freeze()
+      if step == 10 { try cluster.inject(.powerOff(cluster.beta)) }
+      MonotonicClock.sleep(for: .milliseconds(30))
+      members.thaw(parentsFirst: true)
+      MonotonicClock.sleep(for: .milliseconds(20))
+    }
+  }
+
+  // MARK: - Comparisons
+
+  private func comparison(of quorum: CaseRunner.Outcome, with pair: CaseRunner.Outcome) -> Finding {
+    // The medians of few runs differ by this much by chance, since the outage depends on the age of the last heartbeat.
+    let allowance: Duration = interval / 4
+    return Finding(
+      subject: "the same in a pair",
+      measured: "outage \(pair.medianOutage.readable)",
+      budget: "a quorum takes at most \(allowance.readable) longer",
+      passed: quorum.medianOutage <= pair.medianOutage + allowance,
+      figures: ["medianMilliseconds": pair.medianOutage.milliseconds]
+    )
   }
 
   /// Compares the idle CPU use of a master with etcd to that of a master with a witness.
   private func costAtRest(_ workspace: Workspace) throws(DrillError) -> Finding {
     var uses: [(share: Double, memory: Double)] = []
     for etcd in [etcd, nil] {
-      var plan = ClusterPlan(interval: interval)
-      (plan.hasWitness, plan.etcd) = (true, etcd)
-      let cluster = try Cluster(
-        agent: agent,
-        plan: plan,
-        size: 3,
-        workspace: workspace
-      )
+      let cluster: Cluster<ClusterPlan> = try trio(with: etcd).settledCluster(in: workspace)
       defer { cluster.tearDown() }
-      try cluster.settle()
       // Announcements go on for some seconds.
       MonotonicClock.sleep(for: .seconds(8))
       uses.append(ResourceUse.measure(try cluster.daemon(on: cluster.alpha).family, for: duration))
@@ -101,214 +199,9 @@ package struct QuorumMeasurement: Sendable {
       figures: ["processorPercent": uses[0].share, "residentMiB": uses[0].memory]
     )
   }
-
-  /// All runs, each at another moment between two heartbeats. Loss lasts, and hits all moments in one run.
-  private func measure(
-    _ event: Event,
-    _ agent: any FailoverAgent,
-    hosts: Int,
-    _ workspace: Workspace
-  ) throws(DrillError) -> [Measurement] {
-    try (0..<(event == .loss ? 1 : runs)).map { run throws(DrillError) in
-      try measure(event, agent, hosts: hosts, after: interval * run / runs, workspace)
-    }
-  }
-
-  private func measure(
-    _ event: Event,
-    _ agent: any FailoverAgent,
-    hosts: Int,
-    after delay: Duration,
-    _ workspace: Workspace
-  ) throws(DrillError) -> Measurement {
-    var plan = ClusterPlan(interval: interval)
-    plan.hasWitness = hosts > 2
-    plan.etcd = plan.hasWitness ? etcd : nil
-    // Real-time priority keeps other programs on this machine from delaying the hosts.
-    Precedence.take(Precedence.hosts)
-    defer { Precedence.take(0) }
-    let cluster = try Cluster(
-      agent: agent,
-      plan: plan,
-      size: hosts,
-      workspace: workspace
-    )
-    defer { cluster.tearDown() }
-    try cluster.settle()
-    // The first master starts with a lease from etcd, and returns it once both hosts have agreed for two seconds.
-    if plan.etcd != nil { MonotonicClock.sleep(for: .seconds(4)) }
-    MonotonicClock.sleep(for: delay)
-    let changes = agent.stateChanges(on: cluster.alpha)
-    var measurement = try cluster.measure(restingFor: interval * 4 + .milliseconds(500)) { () throws(DrillError) in
-      try perform(event, cluster, agent)
-    }
-    if movesNothing(event) { measurement.stateChanges = abs(agent.stateChanges(on: cluster.alpha) - changes) }
-    return measurement
-  }
-
-  private func perform(_ event: Event, _ cluster: Cluster<ClusterPlan>, _ agent: any FailoverAgent) throws(DrillError) {
-    let (alpha, beta, witness) = (cluster.alpha, cluster.beta, cluster.hosts[cluster.hosts.count - 1])
-    func cut(_ ways: [(Host, Host)]) throws(DrillError) {
-      // A pair has no witness to be cut from.
-      for (from, to) in ways where from != to { try cluster.inject(.oneWay(from: from, to: to)) }
-    }
-    switch event {
-    case .powerOff: try cluster.inject(.powerOff(alpha))
-    case .masterAlone: try cut([(alpha, beta), (beta, alpha), (alpha, witness), (witness, alpha)])
-    case .standbyAlone: try cut([(beta, alpha), (alpha, beta), (beta, witness), (witness, beta)])
-    case .betweenBoth: try cut([(alpha, beta), (beta, alpha)])
-    case .oneWay: try cut([(alpha, beta), (alpha, witness)])
-    case .witnessDies: try cluster.inject(.kill(witness))
-    case .witnessReturns:
-      try cluster.inject(.kill(witness))
-      MonotonicClock.sleep(for: interval * 5)
-      try cluster.start(on: witness)
-    case .twoDie:
-      try cluster.inject(.kill(witness))
-      MonotonicClock.sleep(for: interval * 5)
-      try cluster.inject(.powerOff(alpha))
-      MonotonicClock.sleep(for: interval * 5)
-      cluster.expect([])
-      try cluster.start(on: witness)
-    case .loss:
-      try cluster.inject(.loss(percent: 30))
-      MonotonicClock.sleep(for: duration)
-    case .handover: try agent.handOver(from: alpha, to: beta)
-    case .stop: try cluster.inject(.stop(alpha))
-    case .failedProbe: try cluster.inject(.failHealthCheck(alpha))
-    case .etcdAway: return try outlastEtcd(cluster)
-    case .leaderDies, .leaderHangs, .slowEtcd:
-      guard let etcd else { return }
-      let family = try cluster.daemon(on: witness).family
-      let leader = try Etcd(plan: etcd, host: witness).leader(among: family)
-      if event == .slowEtcd { return try loseStandby(cluster, besides: family.filter { $0.name == "etcd" }) }
-      try cluster.inject(.powerOff(beta))
-      MonotonicClock.sleep(for: interval * 10)
-      leader.signal(event == .leaderDies ? SIGKILL : SIGSTOP)
-      // By then etcd has elected another leader, and the lease that the old one knew would have expired.
-      MonotonicClock.sleep(for: max(etcd.lease ?? .zero, .seconds(5)))
-    }
-    guard agent is Baton else { return MonotonicClock.sleep(for: interval * 10) }
-    if movesNothing(event) {
-      MonotonicClock.sleep(for: interval * 5)
-      cluster.expect([alpha])
-    } else {
-      cluster.expect([beta])
-    }
-  }
-
-  /// Freezes etcd for a while. The master keeps the VIP or drops it until etcd is back, as configured.
-  private func outlastEtcd(_ cluster: Cluster<ClusterPlan>) throws(DrillError) {
-    let members = try cluster.daemon(on: cluster.hosts[cluster.hosts.count - 1]).family.filter { $0.name == "etcd" }
-    guard !members.isEmpty else { throw DrillError("find", "etcd", "it does not run") }
-    let answering = dropsWithoutEtcd ? [] : [cluster.alpha]
-    members.freeze()
-    if dropsWithoutEtcd { cluster.expect(answering) }
-    MonotonicClock.sleep(for: duration)
-    cluster.expect(answering)
-    members.thaw(parentsFirst: true)
-    cluster.expect([cluster.alpha])
-  }
-
-  private var dropsWithoutEtcd: Bool { etcd?.onLoss == "drop" }
-
-  /// Whether the master is to stay where it is.
-  private func movesNothing(_ event: Event) -> Bool { event.movesNothing && !(event == .etcdAway && dropsWithoutEtcd) }
-
-  /// The standby's host loses power while etcd is held up again and again.
-  private func loseStandby(_ cluster: Cluster<ClusterPlan>, besides members: [ProcessIdentity]) throws(DrillError) {
-    for step in 0..<100 {
-      members.freeze()
-      if step == 10 { try cluster.inject(.powerOff(cluster.beta)) }
-      MonotonicClock.sleep(for: .milliseconds(30))
-      members.thaw(parentsFirst: true)
-      MonotonicClock.sleep(for: .milliseconds(20))
-    }
-    cluster.expect([cluster.alpha])
-  }
-
-  /// The longest median outage that is accepted.
-  private func budget(_ event: Event) -> Duration {
-    let usual = event.budget(Timing(interval: interval))
-    guard dropsWithoutEtcd else { return usual }
-    if event == .etcdAway { return duration + .seconds(1) }
-    // Each move waits for a write, and the end of a host for that of its lease.
-    return usual + (event.movesInOrder ? .milliseconds(20) : .milliseconds(2500))
-  }
-
-  private func comparison(of quorum: [Measurement], withPair pair: [Measurement]) -> Finding {
-    let medians = [quorum, pair].map { $0.map(\.outage).sorted()[runs / 2] }
-    // The medians of few runs differ by this much by chance, since the outage depends on the age of the last heartbeat.
-    let allowance: Duration = interval / 4
-    return Finding(
-      subject: "the same in a pair",
-      measured: "outage \(medians[1].readable)",
-      budget: "a quorum takes at most \(allowance.readable) longer",
-      passed: medians[0] <= medians[1] + allowance,
-      figures: ["medianMilliseconds": medians[1].milliseconds]
-    )
-  }
-
-  private func finding(_ event: Event, _ all: [Measurement], beside others: [Measurement]) -> Finding {
-    let outages = all.map(\.outage).sorted()
-    let (median, worst) = (outages[outages.count / 2], outages[outages.count - 1])
-    let two = all.map(\.twoHosts).max() ?? .zero
-    let changes = all.map(\.stateChanges).max() ?? 0
-    let problems = all.flatMap(\.problems)
-    let limit = budget(event) + slack
-    let outage = others.map(\.outage).sorted()
-    let beside =
-      others.isEmpty
-      ? ""
-      : "; \(yardstick?.name ?? ""): outage \(outage[outage.count / 2].readable), "
-        + "two hosts \((others.map(\.twoHosts).max() ?? .zero).readable)"
-    return Finding(
-      subject: event.rawValue,
-      measured: "outage \(median.readable), worst \(worst.readable); two hosts \(two.readable)"
-        + (changes > 0 ? "; \(changes) takeovers" : "") + (problems.first.map { "; \($0)" } ?? "")
-        + beside,
-      budget: "median \(limit.readable), never two hosts",
-      passed: median <= limit && two == .zero && changes == 0 && problems.isEmpty,
-      figures: [
-        "medianMilliseconds": median.milliseconds, "worstMilliseconds": worst.milliseconds,
-        "twoHostsMilliseconds": two.milliseconds, "stateChanges": Double(changes), "problems": Double(problems.count),
-      ]
-    )
-  }
 }
 
-extension QuorumMeasurement.Event {
-  fileprivate var movesNothing: Bool {
-    switch self {
-    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .loss, .etcdAway, .leaderDies, .leaderHangs,
-      .slowEtcd:
-      true
-    case .powerOff, .masterAlone, .oneWay, .twoDie, .handover, .stop, .failedProbe: false
-    }
-  }
-
-  /// Whether two hosts without a witness can go through it, whatever runs there.
-  fileprivate var isOfPairs: Bool {
-    switch self {
-    case .powerOff, .masterAlone, .oneWay, .loss, .stop: true
-    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .twoDie, .handover, .failedProbe, .etcdAway,
-      .leaderDies, .leaderHangs, .slowEtcd:
-      false
-    }
-  }
-
-  fileprivate var movesInOrder: Bool { [.handover, .stop, .failedProbe].contains(self) }
-
-  fileprivate func budget(_ timing: Timing) -> Duration {
-    switch self {
-    case .powerOff, .masterAlone, .oneWay: timing.detectionTime() + .milliseconds(20)
-    // Without a majority no host answers. Then the witness begins.
-    case .twoDie: timing.interval * 5 + timing.detectionTime() * 3 + .seconds(1)
-    // The successor needs a vote, so a planned move may take 2 ms longer than in a pair.
-    case .handover, .stop, .failedProbe: .milliseconds(6)
-    case .standbyAlone, .betweenBoth, .witnessDies, .witnessReturns, .loss, .etcdAway, .leaderDies, .leaderHangs,
-      .slowEtcd:
-      .milliseconds(3)
-    }
-  }
+extension Cluster {
+  /// The host of the witness or of etcd. In a pair it is beta, so that a cut from both others still works.
+  fileprivate var voter: Host { hosts[hosts.count - 1] }
 }

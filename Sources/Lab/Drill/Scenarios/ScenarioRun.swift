@@ -252,7 +252,7 @@ package struct ScenarioRun {
     cluster.expect("alpha to take part again") {
       agent.hasSettled(master: cluster.beta, backups: [cluster.alpha], plan: cluster.plan)
     }
-    expectOne(cluster)
+    cluster.expectOneHost()
   }
 
   private func part(_ cluster: Cluster<ClusterPlan>) throws(DrillError) -> Range<Instant> {
@@ -264,7 +264,7 @@ package struct ScenarioRun {
     narrate("healing the network")
     try cluster.heal()
     let end = MonotonicClock.now
-    expectOne(cluster)
+    cluster.expectOneHost()
     return begin..<end
   }
 
@@ -293,12 +293,6 @@ package struct ScenarioRun {
     defer { load.end() }
     MonotonicClock.sleep(for: duration)
     cluster.expect("stress-ng to go on to the end", within: .zero) { load.isRunning }
-  }
-
-  private func expectOne(_ cluster: Cluster<ClusterPlan>) {
-    cluster.expect("one host alone to answer for the address") {
-      cluster.hosts.contains { cluster.isAnswered(by: [$0], for: .milliseconds(100)) }
-    }
   }
 
   private func attack(_ cluster: Cluster<ClusterPlan>, _ attacker: Attacker?) throws(DrillError) {

@@ -6,7 +6,7 @@ package enum Fault: Hashable, Sendable {
   case powerOff(Host)
   /// Frames between the hosts are dropped, on all paths; clients reach both.
   case partition
-  /// The router drops the packets between a host and some others. All keep their BGP sessions and their clients.
+  /// The packets between a host and some others are dropped. All keep their clients and their BGP sessions.
   case cut(Host, from: [Host])
   /// Baton's heartbeats and VRRP's advertisements between the hosts are dropped, and nothing else.
   case heartbeatsBlocked

@@ -52,6 +52,8 @@ package struct Switch: Sendable {
       try drop(["iifname \(ports)", "oifname \(ports)"])
     case .partition:
       try drop(Self.ordered(hosts).map(Self.crossing))
+    case .cut(let host, let others):
+      try drop(others.flatMap { [(host, $0), ($0, host)] }.map(Self.crossing))
     case .heartbeatsBlocked:
       let heartbeats: [String] = ["udp dport 7112", "meta l4proto 112"]
       try drop(Self.ordered(hosts).flatMap { pair in heartbeats.map { "\(Self.crossing(pair)) \($0)" } })
