@@ -107,12 +107,10 @@ check:
 test: build-tests
 	etc/run-tests --scripts Tests/scripts.txt $(TESTS)
 
-## Runs the slow tests. Builds release 0.1.0, and needs micromamba or MYSQLD=PATH.
-# PREVIOUS=DIRECTORY has the programs of that release, if they are built already.
+## Runs the slow tests. Needs micromamba or MYSQLD=PATH.
 test-slow: build-tests
 	etc/dev/install-dependencies databases
-	previous=$(or $(PREVIOUS),$$(Tests/System/Upgrade/build-release 0.1.0)) && PREVIOUS=$$(realpath "$$previous") \
-	  MYSQLD=$(or $(MYSQLD),$(CURDIR)/.build/mysql/bin/mysqld) etc/run-tests --slow $(TESTS)
+	MYSQLD=$(or $(MYSQLD),$(CURDIR)/.build/mysql/bin/mysqld) etc/run-tests --slow $(TESTS)
 
 ## Compiles against the headers of Linux 4.18. Needs micromamba or HEADERS=DIRECTORY.
 test-headers:
@@ -300,13 +298,10 @@ test-lifetime: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	Tests/System/Lifetime/run $(PROGRAMS) "$(CASES)"
 
 ## Follows real databases' primaries, and counts lost writes. Needs micromamba or MYSQLD=PATH.
-# It uses the guide's recipes, beside vip-manager. RUNS=N repeats each fault. One case needs the last release that prefers
-# the older of two primaries: PREVIOUS=DIRECTORY has its programs. Otherwise a full run builds them, and one with CASES
-# skips that case.
+# It uses the guide's recipes, beside vip-manager. RUNS=N repeats each fault.
 test-databases: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 	etc/dev/install-dependencies databases
-	previous=$(or $(PREVIOUS),$(if $(CASES),,$$(Tests/System/Upgrade/build-release 0.2.0))) && \
-	  Tests/System/Databases/run $(PROGRAMS) "$(CASES)" --runs $(or $(RUNS),1) $${previous:+--previous "$$previous"} $(MYSQLD:%=--mysqld %)
+	Tests/System/Databases/run $(PROGRAMS) "$(CASES)" --runs $(or $(RUNS),1) $(MYSQLD:%=--mysqld %)
 
 ## Tries the providers for AWS and Hetzner against moto and a stand-in.
 test-clouds: $(if $(filter-out file,$(origin PROGRAMS)),,programs)
@@ -318,8 +313,8 @@ test-kubernetes: image
 	etc/dev/install-dependencies kubernetes
 	Tests/System/Kubernetes/run .build/image
 
-## Upgrades clusters from every earlier release and to an imagined next one, and goes back.
-# It builds them all. PREVIOUS=DIRECTORY has the programs of one earlier release, if they are built already.
+## Upgrades clusters from the last release and to an imagined next one, and goes back.
+# It builds both. PREVIOUS=DIRECTORY has the programs of the last release, if they are built already.
 test-upgrade: programs
 	etc/dev/install-dependencies test
 	Tests/System/Upgrade/run

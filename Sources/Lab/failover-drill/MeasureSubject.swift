@@ -59,7 +59,7 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
     keepalived; also a pause within `heartbeat.timeout`. connections: how many of 60 finish and how many hooks run after 1s of a \
     stall, a blip or a one-way cut (egress, ingress), and after 10s of a full queue; with defaults, restart-hook and no-preempt, \
     beside keepalived and --baseline. power: a power-off with defaults and log-hook beside --baseline, and with start-hook beside \
-    keepalived. Hooks have `run-hooks: when-final`, except the baseline's. --hold injects nothing, counts the hiccups that the \
+    keepalived. Hooks have `run-hooks: when-final`. --hold injects nothing, counts the hiccups that the \
     load of this machine causes, and shows how the timeout adapts to them.
 
     moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \

@@ -31,7 +31,7 @@ struct ScenariosCommand: ParsableCommand {
       answered for the address at the same time.
 
       Twenty more clients wait on idle connections. Each of these finishes (it still gets an answer after the run), is \
-      reset, or hangs (it is dead, and its client was not told). A hang is a miss, except with Baton 0.1.0.
+      reset, or hangs (it is dead, and its client was not told). A hang is a miss.
 
       The budgets are those that Baton promises for the heartbeat interval. What the hosts run goes before all else on \
       this machine, as on machines of their own. Where the machine was late all the same and may be the cause of a miss, \

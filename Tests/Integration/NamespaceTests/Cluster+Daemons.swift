@@ -14,7 +14,9 @@ extension Cluster where Plan == DaemonPlan {
     let workspace = try Workspace()
     defer { workspace.close() }
     let lab = try Lab(workspace: workspace, paths: paths, size: size)
-    try body(try Cluster(of: lab.hosts, in: lab, plan: DaemonPlan(), agent: try patientBaton(in: BatonTests.programs)))
+    var baton = try Baton(directory: BatonTests.programs)
+    baton.isPatient = true
+    try body(try Cluster(of: lab.hosts, in: lab, plan: DaemonPlan(), agent: baton))
   }
 
   /// Gives a settled pair to a test, alpha being master.
@@ -52,13 +54,6 @@ extension Cluster where Plan == DaemonPlan {
     var wrapped: Baton = agent
     wrapped.wrapper = ["env"] + environment
     try start(on: host, as: wrapped)
-  }
-
-  /// The programs in a directory, with a control client that waits as long as the command line does.
-  static func patientBaton(in directory: String) throws -> Baton {
-    var baton = try Baton(directory: directory)
-    baton.isPatient = true
-    return baton
   }
 
   /// The pid of a host's agent, which is a child of the process that was started.

@@ -21,9 +21,9 @@ SETTLE_SECONDS = 1.3
 
 
 class Lab:
-    def __init__(self, kind: type[Pair], programs: pathlib.Path, previous: pathlib.Path | None, logs: pathlib.Path):
+    def __init__(self, kind: type[Pair], programs: pathlib.Path, logs: pathlib.Path):
         logs.mkdir(parents=True)
-        self.kind, self.programs, self.previous, self.logs = kind, programs, previous, logs
+        self.kind, self.programs, self.logs = kind, programs, logs
         self.recipe = Recipe(kind.headings, with_replicas=kind is Patroni)
         self.hosts: dict[str, Host] = {}
         # What a check has measured besides its verdict.

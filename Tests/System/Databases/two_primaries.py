@@ -215,28 +215,3 @@ def overlap_is_no_alarm(lab: Lab) -> Iterator[str]:
     if alarmed:
         yield f"the metric for two primaries was not 0 on {sorted(alarmed)}"
     yield from all_clear(lab)
-
-
-def beside_a_release(lab: Lab) -> Iterator[str]:
-    """alpha runs the release, and is the former primary first and the promoted one then. Both follow the old rule."""
-    assert lab.previous
-    old, new = lab.agents["alpha"], lab.agents["beta"]
-    old.stop()
-    old.programs = lab.previous
-    old.start()
-    for _ in range(2):
-        split(lab)
-        former = lab.pair.replica
-        heal(lab, former)
-        began = time.time()
-        time.sleep(WATCH_SECONDS)
-        if lab.baton.holders(began) != [former.name]:
-            yield f"the VIP was on {lab.baton.holders(began)}, not on the longer-serving {former.name} alone"
-        if {agent.group()["master"] for agent in (old, new)} != {former.name}:
-            yield "the nodes disagree on the master"
-        if not comes_true(lambda: any("primar" in each for each in new.group()["warnings"]), 8, 0.5):
-            yield f"status does not warn while {former.name} is the former primary"
-        new.attempt("status")
-        lab.baton.disconnect()
-        lab.pair.rejoin()
-        wait_for("the VIP on the only primary", lab.baton.is_on_primary, 5)

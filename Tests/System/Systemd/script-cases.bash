@@ -123,7 +123,7 @@ runs_to_the_end() {
 # exposure UNIT: the score of `systemd-analyze security`, in tenths.
 exposure() { lab_on alpha systemd-analyze security "$1" | sed -n 's/.*Overall exposure.*: \([0-9]*\)\.\([0-9]\).*/\1\2/p'; }
 
-# The limits are the scores of release 0.2.0.
+# No unit's score may rise.
 keeps_exposure() {
   local entry
   for entry in batond=22 baton-helper=34 baton-web=11 baton-witness=11 baton-witness-helper=16 baton-shutdown=62; do

@@ -4,7 +4,7 @@ try_watchdog() {
   try "watchdog: both hang" ends_at_once
   try "watchdog: both hang, a replaced guardian" ends_at_once_after_replacement
   try "watchdog: the agent wakes after it" wakes_too_late
-  try "watchdog: the same with the unit of 0.3.0" wakes_too_late_with_earlier_unit
+  try "watchdog: that agent stops by itself" stops_by_itself
   try "watchdog: the agent wakes before it" wakes_in_time agent
   try "watchdog: the guardian wakes before it" wakes_in_time guardian
 }
@@ -46,8 +46,8 @@ wakes_too_late() {
   fails lab_on alpha sh -c "journalctl --unit batond --since @$since _PID=$agent BATON_KIND=transition | grep -e '-> master'"
 }
 
-# It gives the agent as much time as a stop has.
-wakes_too_late_with_earlier_unit() {
+# Without TimeoutAbortSec the agent has as much time as a stop has, so systemd does not kill it first.
+stops_by_itself() {
   local since=$EPOCHREALTIME
   with_drop_in TimeoutAbortSec=
   wakes_too_late

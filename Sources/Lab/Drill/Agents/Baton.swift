@@ -24,6 +24,7 @@ package struct Baton: FailoverAgent {
   /// Jitter shortens each interval by 0 to 25 %.
   package let meanIntervalShare = 0.875
   package let guardian: String? = "baton-guardian"
+  package let resetsConnections: Bool = true
 
   /// - Parameters:
   ///   - directory: Where `batond` is.
@@ -125,14 +126,11 @@ package struct Baton: FailoverAgent {
 
   /// The version that the daemon says it has.
   package func version() throws(DrillError) -> String {
-    // "batond 0.1.0", and then its libraries.
+    // "batond 1.2.0", and then its libraries.
     let words = try Tool.run([program, "--version"]).split { $0.isWhitespace }
     guard words.count > 1 else { throw DrillError("read the version of", program, "it names none") }
     return String(words[1])
   }
-
-  /// Every release after 0.1.0 resets connections.
-  package var resetsConnections: Bool { (try? version()) != "0.1.0" }
 
   /// Replaces a host's daemon as a package upgrade does: running processes keep the old file.
   package func install(on host: Host) throws(DrillError) {

@@ -17,12 +17,11 @@ package enum HiccupSetup: String, CaseIterable, Sendable {
     }
   }
 
-  func plan(for contender: LoadContender, interval: Duration) -> ClusterPlan {
+  func plan(interval: Duration) -> ClusterPlan {
     var plan = ClusterPlan(interval: interval)
     plan.preempt = self != .noPreempt
     plan.hook = hook
-    // Releases up to 0.4.0 lack the key.
-    plan.hookWaits = contender.isJudged
+    plan.hookWaits = true
     // A standby whose service is stopped would never pass the probe.
     plan.probes = self != .startHook
     return plan

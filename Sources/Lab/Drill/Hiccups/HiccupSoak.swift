@@ -70,8 +70,7 @@ package struct HiccupSoak: Sendable {
 
   private func timeoutEvents(on host: Host) -> [LoggedEvent] { agent.loggedEvents(on: host).matching(.timeout) }
 
-  /// Reports how often and how far alpha's timeout was lengthened, which would have delayed a failover. The result is empty
-  /// for a release that reports no timeout.
+  /// Reports how often and how far alpha's timeout was lengthened, which would have delayed a failover.
   private func adaptation(_ samples: [TimeoutReport], changes: [LoggedEvent]) -> [Finding] {
     guard let shortest: Int64 = samples.first?.shortestMilliseconds else { return [] }
     let percent: Int = samples.count(where: { $0.milliseconds > shortest }) * 100 / samples.count

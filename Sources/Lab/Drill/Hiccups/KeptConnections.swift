@@ -35,7 +35,7 @@ struct KeptConnections {
     // All labs are built first, since that could stall a daemon.
     for entry in entries {
       let lab = try Lab(workspace: workspace, number: clusters.count)
-      let plan: ClusterPlan = entry.setup.plan(for: entry.contender, interval: interval)
+      let plan: ClusterPlan = entry.setup.plan(interval: interval)
       let cluster = Cluster<ClusterPlan>(in: lab, plan: plan, agent: entry.contender.agent)
       clusters.append(cluster)
       cluster.watch = try ARPWatch(in: lab, period: LoadSituation.uplink.resolution)

@@ -61,7 +61,7 @@ struct PowerFailure {
   }
 
   private func serviceOutage(_ contender: LoadContender, _ workspace: Workspace) throws(DrillError) -> Duration {
-    let plan: ClusterPlan = setup.plan(for: contender, interval: interval)
+    let plan: ClusterPlan = setup.plan(interval: interval)
     let cluster = try Cluster(agent: contender.agent, plan: plan, workspace: workspace).settled()
     defer { cluster.tearDown() }
     try cluster.startClient()
@@ -75,7 +75,7 @@ struct PowerFailure {
   private func measure(_ contender: LoadContender, _ workspace: Workspace) throws(DrillError) -> Outcome {
     let (cluster, connections) = try Hiccup.loadedCluster(
       agent: contender.agent,
-      plan: setup.plan(for: contender, interval: interval),
+      plan: setup.plan(interval: interval),
       workspace: workspace
     )
     defer { cluster.tearDown() }

@@ -115,9 +115,8 @@ final class UpgradeSteps {
       cluster.expect("\(host.name) to \(isRefused ? "refuse" : "load") the file") {
         let log: String = cluster.logs(since: logged)[host.number]
         guard isRefused else { return LoggedEvent.all(in: log).contains(where: \.isReload) }
-        // A refusal has no event. The second wording is that of release 0.1.0.
-        return log.contains(agent.configurationPath(on: host) + ":")
-          && (log.contains("reload refused") || log.contains("the old one goes on"))
+        // A refusal has no event.
+        return log.contains(agent.configurationPath(on: host) + ":") && log.contains("reload refused")
       }
     }
   }

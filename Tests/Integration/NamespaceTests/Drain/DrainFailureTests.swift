@@ -24,9 +24,6 @@ struct DrainFailureTests {
     }
   }
 
-  /// The directory of the programs of 0.1.0, as for `make test-upgrade`.
-  private static let previous: String? = getenv("PREVIOUS").map { String(cString: $0) }
-
   @Test("At the deadline the remaining connections are reset")
   func deadline() throws {
     try Cluster.draining({ $0.drain = "2s" }) { pair in
@@ -129,28 +126,6 @@ struct DrainFailureTests {
       try pair.awaitReset(of: old)
       try pair.awaitSkippedDrain(on: pair.alpha)
       try pair.awaitEndOfDrain(on: pair.alpha)
-    }
-  }
-
-  @Test("A handover to 0.1.0 resets, and says so", .enabled(if: previous != nil, "needs PREVIOUS=DIRECTORY"))
-  func firstRelease() throws {
-    try Cluster.inDualStackLab { pair in
-      var plan: DaemonPlan = DaemonPlan.draining
-      try pair.write(plan, on: pair.alpha)
-      (plan.drain, plan.pingsVIP) = (nil, true)
-      try pair.write(plan, on: pair.beta)
-      try pair.start(on: pair.alpha)
-      try pair.awaitMaster(pair.alpha)
-      try pair.start(on: pair.beta, as: Cluster.patientBaton(in: try #require(Self.previous)))
-      try pair.waitUntilSettled(master: pair.alpha)
-      let old: [Connection] = try pair.connect(to: pair.alpha)
-      try pair.handOver(from: pair.alpha, to: pair.beta)
-      try pair.awaitSkippedDrain(on: pair.alpha)
-      try pair.awaitEndOfDrain(on: pair.alpha)
-      try pair.wait(for: "both ends to be reset") { old.allSatisfy(\.isEnded) }
-      try pair.expectAlive(pair.connect(to: pair.beta))
-      try pair.handOver(from: pair.beta, to: pair.alpha)
-      #expect(pair.status(of: pair.beta)?.rejectedDatagrams["dropped"] == 0)
     }
   }
 }
