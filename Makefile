@@ -314,7 +314,8 @@ test-kubernetes: image
 	Tests/System/Kubernetes/run .build/image
 
 ## Upgrades clusters from the last release and to an imagined next one, and goes back.
-# It builds both. PREVIOUS=DIRECTORY has the programs of the last release, if they are built already.
+# It also ends a split brain beside 0.3.0, and builds all three. PREVIOUS=DIRECTORY has the programs of the last release, and
+# UNSUPPORTED=DIRECTORY those of 0.3.0, if they are built already.
 test-upgrade: programs
 	etc/dev/install-dependencies test
 	Tests/System/Upgrade/run

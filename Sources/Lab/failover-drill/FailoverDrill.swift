@@ -12,7 +12,10 @@ struct FailoverDrill: ParsableCommand {
       Without the name of a command it is the scenarios: `failover-drill --scenario kill` is `failover-drill scenarios \
       --scenario kill`, and `failover-drill help scenarios` shows their options.
       """,
-    subcommands: [ScenariosCommand.self, CampaignCommand.self, MeasureCommand.self, UpgradeCommand.self, Serve.self],
+    subcommands: [
+      ScenariosCommand.self, CampaignCommand.self, MeasureCommand.self, UpgradeCommand.self, UnsupportedCommand.self,
+      Serve.self,
+    ],
     defaultSubcommand: ScenariosCommand.self
   )
 
