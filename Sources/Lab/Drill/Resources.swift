@@ -41,11 +41,7 @@ package struct ResourceUse: Encodable, Sendable {
         var plan = ClusterPlan(interval: drill.interval)
         plan.groups = load.groups
         plan.probes = false
-        let cluster = try Cluster(
-          agent: agent,
-          plan: plan,
-          workspace: workspace
-        )
+        let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace)
         defer { cluster.tearDown() }
         try cluster.settle()
         let isJudged = number == 0 && drill.judgesFirst

@@ -7,10 +7,7 @@ import Testing
 extension BatonTests {
   @Suite("Quorum")
   struct QuorumTests {
-    @Test(
-      "However the network splits, one host answers, and never two",
-      arguments: ["master-alone", "between-both"]
-    )
+    @Test("However the network splits, one host answers, and never two", arguments: ["master-alone", "between-both"])
     func partitions(event: String) throws { try live(through: event) }
 
     @Test(
@@ -30,10 +27,7 @@ extension BatonTests {
       try live(through: event, etcd: EtcdPlan(members: 1, speaksTLS: false))
     }
 
-    @Test(
-      "The same when etcd itself fails",
-      arguments: ["witness-returns", "etcd-away", "leader-dies"]
-    )
+    @Test("The same when etcd itself fails", arguments: ["witness-returns", "etcd-away", "leader-dies"])
     func etcdFaults(event: String) throws {
       var etcd = EtcdPlan(members: event == "leader-dies" ? 3 : 1, speaksTLS: false)
       // etcd takes one to two seconds for each attempt to elect a leader, which the default lease does not always outlast.

@@ -20,12 +20,7 @@ struct ConnectionCost {
     let own = try Cluster(agent: agent, plan: plan, workspace: workspace)
     defer { own.tearDown() }
     plan.resetsConnections = baseline != nil
-    let other = try Cluster(
-      agent: baseline ?? agent,
-      plan: plan,
-      workspace: workspace,
-      number: 1
-    )
+    let other = try Cluster(agent: baseline ?? agent, plan: plan, workspace: workspace, number: 1)
     defer { other.tearDown() }
     try own.settle()
     try other.settle()

@@ -59,12 +59,7 @@ package struct ConnectionMeasurement: Sendable {
         smaller = outcome.tally
       }
     }
-    let cost = ConnectionCost(
-      agent: agent,
-      baseline: baseline,
-      interval: interval,
-      window: window
-    )
+    let cost = ConnectionCost(agent: agent, baseline: baseline, interval: interval, window: window)
     return findings + (try cost.run(workspace: workspace, narrate: narrate))
   }
 

@@ -86,12 +86,7 @@ package struct DrainMeasurement: Sendable {
     // Other programs on this machine must not cost a host its lease.
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
-    let cluster = try Cluster(
-      agent: agent,
-      plan: plan,
-      size: hosts,
-      workspace: workspace
-    )
+    let cluster = try Cluster(agent: agent, plan: plan, size: hosts, workspace: workspace)
     defer { cluster.tearDown() }
     try cluster.settle()
     let traffic = try Load(.mixed(), in: cluster)

@@ -35,12 +35,7 @@ package struct MoveMeasurement: Sendable {
     var (clusters, watches): ([Cluster<ClusterPlan>], [MoveWatch]) = ([], [])
     defer { for cluster in clusters { cluster.tearDown() } }
     for (lab, agent) in agents.enumerated() {
-      let cluster = try Cluster(
-        agent: agent,
-        plan: plan,
-        workspace: workspace,
-        number: lab
-      )
+      let cluster = try Cluster(agent: agent, plan: plan, workspace: workspace, number: lab)
       clusters.append(cluster)
       try cluster.settle()
       // The ARP observer is stopped, because it would compete with the moves for the CPU.

@@ -63,12 +63,7 @@ package struct ScenarioRun {
     if scenario != .stress { Precedence.take(Precedence.hosts) }
     defer { Precedence.take(0) }
     narrate("two hosts, a client and a switch; \(agent.name) on both hosts")
-    let cluster = try Cluster(
-      agent: agent,
-      plan: plan,
-      paths: scenario.paths,
-      workspace: workspace
-    )
+    let cluster = try Cluster(agent: agent, plan: plan, paths: scenario.paths, workspace: workspace)
     defer { cluster.tearDown() }
     let attacker = scenario == .attack ? try Attacker(in: cluster.lab) : nil
     defer { _ = try? attacker?.stop() }

@@ -97,12 +97,7 @@ package struct Upgrade: Sendable {
   private func runOnce(_ workspace: Workspace, baseline: Duration?) throws(DrillError) -> [UpgradeResult] {
     Precedence.take(Precedence.hosts)
     defer { Precedence.take(0) }
-    let cluster = try Cluster(
-      agent: old.agent,
-      plan: ClusterPlan(interval: interval),
-      size: size,
-      workspace: workspace
-    )
+    let cluster = try Cluster(agent: old.agent, plan: ClusterPlan(interval: interval), size: size, workspace: workspace)
     defer { cluster.tearDown() }
     try cluster.settle()
     let processors = try ProcessorWatch(before: Precedence.hosts)
