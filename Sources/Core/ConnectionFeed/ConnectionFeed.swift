@@ -35,11 +35,10 @@ extension Effect {
 }
 
 extension ConnectionTracker {
-  /// Exchanges lists with the peers that are alive, may take a group over and understand lists.
+  /// Exchanges lists with the peers that are alive and may take a group over.
   package mutating func meet(_ peers: [PeerSession], _ settings: ClusterSettings) {
     let recipients: [PeerSession] = peers.filter { (session: PeerSession) in
-      session.isAlive && session.report.map { $0.version >= ListPeer.leastVersion } == true
-        && settings.groups.contains { $0.isResetting && $0.priorities[session.node] != nil }
+      session.isAlive && settings.groups.contains { $0.isResetting && $0.priorities[session.node] != nil }
     }
     let admitted: [ListPeer] = peers.compactMap { session in
       session.bootID.map { ListPeer(id: session.id, bootID: $0) }
@@ -51,13 +50,7 @@ extension ConnectionTracker {
 extension GroupStatus {
   /// Where the group is served, as the node at position `here` sees it.
   package func holder(here: Int, _ peers: [PeerSession]) -> Holder {
-    guard state == .master else {
-      guard let master else { return router != nil ? .elsewhereWithoutList : .nobody }
-      let isOld: Bool = peers.contains { (session: PeerSession) in
-        session.node == master && session.report.map { $0.version < ListPeer.leastVersion } == true
-      }
-      return isOld ? .elsewhereWithoutList : .elsewhere
-    }
+    guard state == .master else { return master != nil ? .elsewhere : router != nil ? .elsewhereWithoutList : .nobody }
     if records.indices.contains(where: { $0 != here && records[$0]?.state == .master }) { return .contested }
     // Only votes show that a silent peer does not serve. An unanswered ping may have met a firewall.
     if votes?.isInForce == true { return .here }

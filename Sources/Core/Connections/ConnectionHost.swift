@@ -46,7 +46,7 @@ package enum Holder: Sendable {
   case contested
   /// Another node, which gets this node's list.
   case elsewhere
-  /// A node of 0.1.0 or a foreign VRRP router, which sends no tickles.
+  /// A foreign VRRP router, which sends no tickles.
   case elsewhereWithoutList
   case nobody
 }

@@ -18,7 +18,7 @@ struct ListExchange {
   /// This node's connections: those of the VIPs that it has, and the last ones of those that no host has taken.
   private(set) var own: ConnectionList = [:]
   private(set) var broken = BrokenFlows()
-  /// Both of these, as the peers get them; nil after a change. A master of any release tickles all of it.
+  /// Both of these, as the peers get them; nil after a change. A new master tickles all of it.
   private var outgoing: ConnectionList?
   /// Whether connections were ever left out of `own`.
   private(set) var hasOverflowed: Bool = false

@@ -37,7 +37,4 @@ package struct ListPeer: Hashable, Sendable {
   package let bootID: UInt64
 
   package init(id: WireID, bootID: UInt64) { (self.id, self.bootID) = (id, bootID) }
-
-  /// The first version that knows these datagrams. An older one would count them as foreign.
-  package static let leastVersion = Version(0, 2, 0)
 }

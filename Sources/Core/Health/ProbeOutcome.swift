@@ -110,7 +110,6 @@ package enum ProbeVerdict: UInt8, Codable, Hashable, Sendable, CaseIterable {
   case unexpected = 11
   case exited = 12
   case unmet = 13
-  /// Baton 0.1.0 decodes this value as `unknown`.
   case wrongRole = 14
 
   package init(_ outcome: ProbeOutcome) {

@@ -19,7 +19,7 @@ extension Reason {
       .successorFailed, .yielded,
       .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedToRouted, .yieldedUnheard,
       .yieldedToOldMaster,
-      .yieldedToChosen:
+      .yieldedToChosen, .yieldedToUnsupported:
       .unknown
     }
   }

@@ -77,7 +77,7 @@ enum BlockType: UInt8, CaseIterable {
   case fenced = 56
   /// The `handover-only` lists of the latest master and of the sender's file.
   case manualLists = 53
-  /// Replaces `addresses` in a group without VIPs. In that block, 0.2.0 would take them for VIPs that it lacks.
+  /// Replaces `addresses` in a group without VIPs. Its entries only identify the group.
   case standIns = 58
   /// How many of its BGP sessions the sender has.
   case sessions = 55

@@ -128,10 +128,10 @@ struct RoutedTextTests {
 
   @Test func `files that the master's list overrules are named`() {
     var status: StatusReport = routed()
-    status.groups[0].handoverOnly = HandoverOnlyReport(nodes: ["beta"], differing: [], unaware: [])
+    status.groups[0].handoverOnly = HandoverOnlyReport(nodes: ["beta"], differing: [])
     #expect(status.findings.isEmpty)
-    status.groups[0].handoverOnly = HandoverOnlyReport(nodes: ["beta"], differing: ["gamma"], unaware: ["beta"])
-    #expect(status.findings.map(\.severity) == [.warning, .warning])
+    status.groups[0].handoverOnly = HandoverOnlyReport(nodes: ["beta"], differing: ["gamma"])
+    #expect(status.findings.map(\.severity) == [.warning])
     status.groups[0].master = nil
     #expect(status.notes(on: status.groups[0]).joined().contains("`handover-only: [beta]` overrules the file on gamma"))
   }

@@ -108,7 +108,6 @@ struct DrainTests {
     let faults: [(change: (inout SmallCluster.Host) -> Void, words: String)] = [
       ({ $0.forwardingFailure = "no answer" }, "b cannot forward to a: no answer"),
       ({ $0.answersForwarding = false }, "the kernel has not answered within 1 s"),
-      ({ $0.isOld = true }, "upgrade it"),
     ]
     for fault in faults {
       var cluster: SmallCluster = try .make()
@@ -221,15 +220,6 @@ struct DrainTests {
     cluster.run(for: .seconds(1))
     #expect(cluster.masters == [2] && cluster[0].did("addAddresses").isEmpty)
     #expect(cluster[2].ends == [.takenBack] && cluster[2].notified == [.master])
-  }
-
-  @Test func `gives way where a node would not wait for it`() throws {
-    var cluster: SmallCluster = try .make(nodes: 3)
-    cluster[2].isOld = true
-    cluster.tell(0, .maintenance(on: true, until: nil))
-    cluster[1].isDown = true
-    cluster.run(for: .seconds(1))
-    #expect(cluster.masters == [2] && cluster[0].did("addAddresses").isEmpty && cluster[0].ends.count == 1)
   }
 
   @Test func `in maintenance takes the group from a successor that falls ill`() throws {

@@ -24,14 +24,11 @@ extension SmallCluster {
 }
 
 @Suite struct IncumbencyTests {
-  @Test(arguments: [false, true]) func `the last master goes first, unless a node is of an earlier release`(isOld: Bool)
-    throws
-  {
+  @Test func `the last master goes first`() throws {
     var cluster = try SmallCluster(handingTo: 1) { ($0.preempt, $0.rideThrough) = (false, .zero) }
-    cluster[0].isOld = isOld
     cluster.run(for: .milliseconds(200))
     cluster.stall(0, 1, for: .seconds(1))
-    #expect(cluster.masters == [isOld ? 0 : 1])
+    #expect(cluster.masters == [1])
   }
 
   @Test(arguments: [false, true]) func `a master in maintenance resumes only in the same boot`(wasKilled: Bool) throws {

@@ -25,15 +25,14 @@ extension SmallCluster {
   }
 
   /// Starts another agent, which remembers its term and the list in force.
-  fileprivate mutating func restart(_ host: Int, listing nodes: Set<String>? = nil, isOld: Bool = false) {
+  fileprivate mutating func restart(_ host: Int, listing nodes: Set<String>? = nil) {
     var memory = Node.Memory(terms: [Self.group: self[host].group.terms.current])
-    for case .keepHandoverOnly(let group, let record) in self[host].effects where !isOld {
+    for case .keepHandoverOnly(let group, let record) in self[host].effects {
       memory.handoverOnly[group] = record
     }
     var settings = self[host].node.settings
     if let nodes { settings.groups[0].handoverOnly = nodes }
     self[host] = Host(node: Node(settings: settings, bootID: self[host].node.bootID + 99, memory: memory, at: now))
-    self[host].isOld = isOld
     tell(host, .start)
     run(for: .seconds(2))
   }
@@ -66,15 +65,13 @@ extension HandoverAnswer {
 
 @Suite("Differing handover-only lists")
 struct ManualListTests {
-  @Test(arguments: [false, true])
-  func `the old site gets neither offers nor votes until the operator asks`(isOld: Bool) throws {
+  @Test func `the old site gets neither offers nor votes until the operator asks`() throws {
     var cluster: SmallCluster = try .moved()
-    cluster.restart(0, isOld: isOld)
+    cluster.restart(0)
     cluster.tell(1, .maintenance(on: true, until: nil))
     let status = try #require(cluster.status(of: 1)?.handoverOnly)
     #expect(cluster.masters == [1] && status.nodes == ["a"])
-    #expect(status.differing == (isOld ? ["c"] : ["a", "c"]))
-    #expect(status.unaware == (isOld ? ["a"] : []))
+    #expect(status.differing == ["a", "c"])
     cluster.lose(1, for: .seconds(8))
     #expect(cluster.masters == [] && cluster.pending(on: 2) == PendingMove(node: "a", cause: .noMaster))
     _ = cluster.handover(on: 2, to: "a")
@@ -122,13 +119,6 @@ struct ManualListTests {
     #expect(cluster.masters == [2] && cluster.status(of: 0)?.handoverOnly?.nodes == ["a"])
     cluster.restart(1, listing: ["b", "c"])
     #expect(cluster.status(of: 0)?.handoverOnly?.nodes == ["b", "c"])
-  }
-
-  @Test func `under a master of an earlier release each node follows its file`() throws {
-    var cluster: SmallCluster = try .manual(1)
-    cluster.restart(0, isOld: true)
-    cluster.reload(1, listing: [])
-    #expect(cluster.masters == [0] && cluster.status(of: 1)?.hindrance == nil)
   }
 }
 

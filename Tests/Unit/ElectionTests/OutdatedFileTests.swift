@@ -49,12 +49,11 @@ extension SmallCluster {
 private func removeVIP(_ file: inout ClusterSettings) { file.groups[0].virtualAddresses.removeLast() }
 
 @Suite struct OutdatedFileTests {
-  @Test(arguments: [false, true]) func `it gets no failback, but maintenance moves the group`(isOld: Bool) throws {
+  @Test func `it gets no failback, but maintenance moves the group`() throws {
     var cluster = try SmallCluster.edited { $0.groups[0].preempt = false }
-    cluster[0].isOld = isOld
     cluster.boot(0)
     #expect(cluster.masters == [1])
-    #expect(cluster.olderFiles[0][0] == (isOld ? nil : "b"))
+    #expect(cluster.olderFiles[0][0] == "b")
     #expect(cluster.olderFiles[1] == [0: "b"])
     cluster.tell(1, .maintenance(on: true, until: nil))
     cluster.run(for: .seconds(1))

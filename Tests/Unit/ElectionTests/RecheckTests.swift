@@ -149,14 +149,4 @@ extension SmallCluster {
     cluster.failTogether()
     #expect(cluster.masters == [2] && cluster[2].group.terms.current == 2)
   }
-
-  @Test func `a successor of an earlier release is not waited for`() throws {
-    var cluster = try SmallCluster.weighted()
-    cluster[1].isOld = true
-    cluster.run(for: .seconds(1))
-    cluster.serve(.refused, on: 0)
-    cluster.serve(nil, on: 1)
-    cluster.find(.refused, on: 0, times: 2)
-    #expect(cluster.masters == [1])
-  }
 }

@@ -73,11 +73,8 @@ extension SmallCluster {
     #expect(cluster.masters == [0, 1])
   }
 
-  @Test(arguments: [false, true]) func `the name alone pairs groups, and stand-ins are no missing VIPs`(isOld: Bool)
-    throws
-  {
+  @Test func `the name alone pairs groups, and stand-ins are no missing VIPs`() throws {
     var cluster = try SmallCluster(delivering: cloud(port: 62500))
-    cluster[1].isOld = isOld
     cluster.edit(on: 0) { $0.delivery = cloud(port: 62501) }
     #expect(cluster.masters == [0])
     _ = cluster.handover(on: 0)

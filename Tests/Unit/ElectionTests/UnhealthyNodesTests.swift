@@ -23,10 +23,9 @@ import Testing
     return cluster
   }
 
-  @Test(arguments: ["nothing", "a file", "an earlier release"])
+  @Test(arguments: ["nothing", "a file"])
   func `an unhealthy node follows an unhealthy master unless something forbids it`(obstacle: String) throws {
     var cluster = try pair()
-    cluster[0].isOld = obstacle == "an earlier release"
     if obstacle == "a file" { cluster.probe("load", on: 1, .unmet("/run/down exists")) }
     for host in [1, 0] { cluster.probe("http", on: host, .wrongStatus(503)) }
     cluster.run(for: .seconds(1))
@@ -36,15 +35,13 @@ import Testing
     #expect(cluster.masters == (obstacle == "nothing" ? [1] : []))
   }
 
-  @Test(arguments: [false, true])
-  func `a failure waits for a fresh result only from a successor that knows to give one`(isOld: Bool) throws {
+  @Test func `a failure waits for a fresh result from the successor`() throws {
     var cluster = try pair()
-    cluster[1].isOld = isOld
     cluster.run(for: .seconds(1))
     cluster[1].services["http"] = nil
     cluster.probe("http", on: 0, .wrongStatus(503))
     cluster.run(for: .milliseconds(100))
-    #expect(cluster.masters == [isOld ? 1 : 0])
+    #expect(cluster.masters == [0])
   }
 
   @Test(arguments: [("http", 0), ("load", 1)])

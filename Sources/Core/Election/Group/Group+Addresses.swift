@@ -236,9 +236,6 @@ extension Group {
     warnOfLoss(to: successor, &pass)
     delivery.handedOver(to: name, settings, &pass)
     giveBack(to: successor, &pass)
-    if cause == .operator, ineligibility == nil, !pass.context.peers[successor].knowsIncumbency {
-      handovers.isPreemptionHeld = true
-    }
     handovers.lastMaster = successor
     terms.handOver()
     keepTerm(&pass)

@@ -15,17 +15,11 @@ extension Group {
       && !peers.masters(context).contains { ownership.isInvited(by: $0, peers, context) }
   }
 
-  /// Updates the `handover-only` list in force, and applies it to the reports of peers that do not apply it themselves.
-  /// Docs/Design/Election.md#differing-lists
+  /// Updates the `handover-only` list in force. Docs/Design/Election.md#differing-lists
   mutating func reviewHandoverOnly(_ pass: inout Pass) {
     guard handovers.policy.isActive || !settings.handoverOnly.isEmpty || peers.hasHandoverOnlyRecord else { return }
-    let new: HandoverOnlyRecord? = listInForce(pass.context)
-    handovers.policy.adopt(new, in: id, &pass)
+    handovers.policy.adopt(listInForce(pass.context), in: id, &pass)
     handovers.moves.noteMaster(isHere: isMaster, terms, peers, pass.context)
-    for node in peers.indices {
-      let isOverruled: Bool = new?.list.nodes.contains(pass.context.ids[node]) == true && overrules(node, pass.context)
-      peers[node].setOverruled(isOverruled)
-    }
   }
 
   private func listInForce(_ context: Context) -> HandoverOnlyRecord? {
@@ -45,20 +39,6 @@ extension Group {
     else { return }
     terms.hear(list.term, ofMaster: true)
     handovers.policy.adopt(fromArbiter: list, settings)
-  }
-
-  /// Whether a `handover-only` peer is denied offers and votes although it reports being eligible.
-  private func overrules(_ node: Int, _ context: Context) -> Bool {
-    // Without a quorum nothing stops the peer from taking over, so a backup that ignored it would cause a split brain.
-    guard HandoverOnlyPolicy.isUnaware(peers[node]), isMaster || needsMajority, peers[node].record?.drain == nil else {
-      return false
-    }
-    let peer: WireID = context.ids[node]
-    let invitations: [HandoverPhase] = [.demand, .offer, .release]
-    return !records(context).compactMap(\.self).contains { report in
-      report.displaced == Displacement(node: peer, isBarred: false)
-        || report.handoverPeer == peer && invitations.contains(report.handover)
-    }
   }
 
   mutating func reviewPendingMove(_ pass: inout Pass) {

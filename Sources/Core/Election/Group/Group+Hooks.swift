@@ -2,8 +2,8 @@
 //
 // The `master` and `before-promote` hooks may move an external resource to their host, such as a cloud address. If
 // either has run on a host that did not keep the group, the master reruns its `master` hook to move the resource back.
-// Nodes therefore report when such a hook last ended. If a node cannot, because it has died, runs an older version or
-// speaks only VRRP, the master relies on its own observations.
+// Nodes therefore report when such a hook last ended. If a node cannot, because it has died or speaks only VRRP,
+// the master relies on its own observations.
 
 import Base
 import Heartbeats

@@ -17,14 +17,10 @@ extension Group {
       probes.ownHealth.isEligible || isMaster || wasLastMaster || ownership.isInterrupted
     else { return false }
     // A failing `file` probe always forbids a takeover, because operators use it to take a node out of service.
-    let isFenced: Bool = health.probes.contains { probe in
+    return !health.probes.contains { probe in
       guard case .watch(.file) = probe.specification.kind else { return false }
       return probe.state == .failing && probe.specification.consequence != .ignore
     }
-    return !isFenced
-      && peers.members(of: settings, context).allSatisfy {
-        context.peers[$0].fingerprint == nil || context.peers[$0].knowsSharedFailures
-      }
   }
 
   /// Whether only failing probes make this node ineligible, in a group that may move to an unhealthy node.
@@ -81,8 +77,7 @@ extension Group {
   func sharesAllFailures(_ node: Int, _ context: Context) -> Bool {
     guard node != context.here else { return isEntitledToKeep && probes.ownHealth.isEligible && mayKeep(context) }
     // An old master that waits for the group offers to keep it whatever its failures.
-    return peers[node].record?.keeping?.isEntitled == true && context.peers[node].tellsSharedFailures
-      && !ownership.standsIn(for: context.ids[node])
+    return peers[node].record?.keeping?.isEntitled == true && !ownership.standsIn(for: context.ids[node])
   }
 
   /// The best unhealthy successor for an optional move.

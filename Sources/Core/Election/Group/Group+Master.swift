@@ -179,7 +179,7 @@ extension Group {
   /// to end. A crash of the service moves the group at once, unless there was no successor at that time or the
   /// successor's service is down too.
   private func needsRecheck(before successor: Int, _ context: Context) -> Bool {
-    guard let probe = probes.culprit, !probe.specification.kind.asksRole, context.peers[successor].knowsSharedFailures,
+    guard let probe = probes.culprit, !probe.specification.kind.asksRole,
       settings.whenAllFail == .keep || awaitsFall
     else { return false }
     return probes.recheck.hasWaited || !probe.judgement.hasBypassedFall

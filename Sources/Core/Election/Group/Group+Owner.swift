@@ -135,8 +135,7 @@ extension Group {
     // A master that was stopped has no connections left and forwards nothing, so a draining node goes before it.
     let isRestarted: Bool = isChosen && wasLastMaster && !peers.hasDrainer(since: nil, context)
     guard ownership.isInterrupted || isRestarted, !needsLease, case .native = election,
-      !ownership.isRelapse || probes.fault != nil || context.isInMaintenance, peers.incumbent(context) == nil,
-      peers.liveMembers(of: settings, context).allSatisfy({ context.peers[$0].knowsIncumbency })
+      !ownership.isRelapse || probes.fault != nil || context.isInMaintenance, peers.incumbent(context) == nil
     else { return nil }
     switch obstacleToResuming(context) {
     case nil, .holdDown?, .probePending?: return ownership.record.masterTerm

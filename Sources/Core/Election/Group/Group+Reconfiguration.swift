@@ -116,7 +116,7 @@ extension Group {
     }
     if case (.vrrp, .vrrp) = (former, election) { return }
     // After a switch from anycast, several masters are expected, so they are not logged as a split brain.
-    if case .anycast = former { state.updateMastership { ($0.hasRival, $0.hasMetRival) = (true, true) } }
+    if case .anycast = former { state.updateMastership { $0.meetRival(at: pass.now) } }
     if case .native(var native) = former { native.stopPinging(id, &pass) }
     handovers.answer(.refused("the configuration has changed, and the group has another protocol"), &pass)
     abandonMove()

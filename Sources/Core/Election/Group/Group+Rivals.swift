@@ -26,7 +26,7 @@ extension Group {
         peers.request.takesAnyReport = true
         continue
       }
-      noteRival(rival, &pass)
+      noteRival(pass.context.names[rival], isAnycast: peers[rival].record?.isAnycast == true, &pass)
       switch verdict(against: rival, pass.context) {
       case .stays: break
       case .waits(let alarm, let end): pass.wait(for: alarm, until: end)
@@ -56,8 +56,7 @@ extension Group {
   /// never lost its lease.
   func isStandIn(_ node: Int, _ context: Context) -> Bool {
     let status: PeerStatus = context.peers[node]
-    guard isHolding || isAcquiring, status.isAlive, status.knowsIncumbency, !ownership.standsIn(for: context.ids[node])
-    else { return false }
+    guard isHolding || isAcquiring, status.isAlive, !ownership.standsIn(for: context.ids[node]) else { return false }
     return peers.standsInForThisNode(node, context)
       || peers[node].record?.reception?.isUnreached == true && status.hadTraffic == true
   }
@@ -79,6 +78,10 @@ extension Group {
     for rival in peers.masters(pass.context) {
       // This node is a provisional master that is about to yield to the old one, so it must not raise its term.
       if peers[rival].record?.servesOn != nil { return .settled }
+      // While this node waits for an unsupported master to yield, the two would keep outbidding each other.
+      if pass.context.peers[rival].version?.isSupported == false, peers.isServing(rival, pass.context) {
+        return .settled
+      }
       if peers.offerer(pass.context) == rival, handover == nil, isStandIn(rival, pass.context) { answerOffers(&pass) }
     }
     let former = terms.current
@@ -95,22 +98,23 @@ extension Group {
     guard state.mastership?.hasRival == true, !addresses.isContested,
       !peers.knowsOtherMaster(of: settings, pass.context)
     else { return terms.current == former ? .settled : .changed }
-    state.updateMastership { ($0.hasRival, $0.hasMetRival) = (false, false) }
+    state.updateMastership { ($0.hasRival, $0.metRivalAt) = (false, nil) }
     announceAnew(pass.context)
     return .changed
   }
 
-  private mutating func noteRival(_ rival: Int, _ pass: inout Pass) {
-    guard state.mastership?.hasMetRival == false else { return }
-    state.updateMastership { ($0.hasRival, $0.hasMetRival) = (true, true) }
+  /// Records the first meeting with another master. It is logged as a split brain, unless that master runs anycast.
+  mutating func noteRival(_ name: String, isAnycast: Bool = false, _ pass: inout Pass) {
+    guard let mastership = state.mastership, mastership.metRivalAt == nil else { return }
+    state.updateMastership { $0.meetRival(at: pass.now) }
     // The other master may be waiting for this node's report to decide which of them yields.
-    pass.tellPeers()
-    guard peers[rival].record?.isAnycast != true else { return }
-    pass.journal(.rivalSeen(group: settings.name, node: pass.context.names[rival]))
+    if case .native = election { pass.tellPeers() }
+    if !isAnycast { pass.journal(.rivalSeen(group: settings.name, node: name)) }
   }
 
   /// Decides which of two masters yields, first by working heartbeats, then by the later primary, then by BGP sessions.
   private func verdict(against rival: Int, _ context: Context) -> Verdict {
+    if context.peers[rival].version?.isSupported == false { return verdict(againstUnsupported: rival, context) }
     let name: String = context.names[rival]
     // A rival that does not hear this node can never learn that it should yield, so this node yields. It waits one
     // detection time, because after a partition each side sends its first heartbeats before it has heard the other.
@@ -130,6 +134,16 @@ extension Group {
     }
   }
 
+  /// An unsupported release decides by other rules, so both masters might stay unless this one yields. If both yield,
+  /// an ordinary takeover follows. A master that could not take the group again first gives the rival time to yield.
+  private func verdict(againstUnsupported rival: Int, _ context: Context) -> Verdict {
+    if ineligibility(context) != nil || isHandoverOnly(context.here, context), let met = state.mastership?.metRivalAt {
+      let end: Instant = met + context.timing.detectionTime() + context.roundTrip * 2
+      if context.now < end { return .waits(for: .unsupportedRival, until: end) }
+    }
+    return .yields(.yieldedToUnsupported(node: context.names[rival]))
+  }
+
   /// Whether a node reports that it has taken the group from this one.
   private func isDisplaced(by node: Int, _ context: Context) -> Bool {
     peers[node].record?.displaced?.node == context.ids[context.here]
@@ -140,9 +154,7 @@ extension Group {
   private func reasonToYield(to rival: Int, _ context: Context) -> Reason? {
     let name: String = context.names[rival]
     let isDisplaced: Bool = isDisplaced(by: rival, context)
-    let standsIn: Bool =
-      ownership.standsIn(for: context.ids[rival]) && context.peers[rival].knowsIncumbency
-      || wasCutOff(from: rival, context)
+    let standsIn: Bool = ownership.standsIn(for: context.ids[rival]) || wasCutOff(from: rival, context)
     if isStandIn(rival, context) {
       let isUnfit: Bool = ineligibility(context).map { $0 != .holdDown } ?? false
       return isUnfit && peers[rival].record?.isEligible == true ? .yieldedToSuccessor(node: name) : nil
@@ -150,13 +162,12 @@ extension Group {
     if standsIn, !peers.standsInForThisNode(rival, context) {
       return peers[rival].record?.servesOn == nil ? nil : .yieldedToOldMaster(node: name)
     }
-    // A master that is barred for its crashes yields to its successor. So does any master whose provisional successor
-    // runs an older release, since that successor then hands the group back.
+    // A master that is barred for its crashes yields to its successor.
     if isDisplaced != (ownership.displaced?.node == context.ids[rival]) {
       return isDisplaced ? .yieldedToSuccessor(node: name) : nil
     }
-    if let record = peers[rival].record, context.peers[rival].knowsIncumbency,
-      record.isEligible == (ineligibility(context) == nil), record.lastingSince != ownership.record.handover?.term
+    if let record = peers[rival].record, record.isEligible == (ineligibility(context) == nil),
+      record.lastingSince != ownership.record.handover?.term
     {
       return record.lastingSince ?? 0 > ownership.record.handover?.term ?? 0 ? .yieldedToChosen(node: name) : nil
     }

@@ -31,14 +31,12 @@ extension Group {
       $0.router.hear(advertisement, from: source, to: own, priority: priority, preempts: preempts, at: pass.now)
     }
     // Advertisements that a lower-priority master sent before it heard this one may still arrive.
-    guard meaning == .rival, case .master(let mastership) = state, pass.now - since >= Timing.echo else { return }
+    guard meaning == .rival, isMaster, pass.now - since >= Timing.echo else { return }
     // The other master has announced the VIPs too, so the neighbours' caches must be corrected.
     announceAnew(pass.context)
     // The hook is rerun after two advertisement intervals, by when the other master should have yielded.
     repeatMasterHook(from: pass.now + advertisement.interval * 2)
-    guard !mastership.hasMetRival else { return }
-    state.updateMastership { ($0.hasRival, $0.hasMetRival) = (true, true) }
-    pass.journal(.rivalSeen(group: settings.name, node: pass.context.members.name(ofRouter: source)))
+    noteRival(pass.context.members.name(ofRouter: source), &pass)
   }
 
   /// Whether this host would preempt a VRRP master with a lower priority.

@@ -231,7 +231,7 @@ package struct Group: Hashable, Codable, Sendable {
   func lacking(_ context: Context) -> Int { addresses.availability.lacking + reachability(context).unrouted }
 
   /// Returns the priority after the probes' weights. A backup whose programs cannot run gets priority 1, so that peers
-  /// of every release rank it last. If all nodes have that fault, the configured order stands.
+  /// rank it last. If all nodes have that fault, the configured order stands.
   func effectivePriority(_ context: Context) -> Int {
     let priority: Int = probes.health.effectivePriority(base: settings.priorities[context.here] ?? 0)
     return ranksLast(context) ? 1 : priority

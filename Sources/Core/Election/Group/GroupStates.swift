@@ -36,8 +36,8 @@ package struct Mastership: Hashable, Codable, Sendable {
   var waitsSince: Instant?
   /// Whether another node is or may have been master too. If so, the VIPs are announced again once no rival is left.
   var hasRival = false
-  /// Whether a rival master has actually been heard, and the split brain has been logged.
-  var hasMetRival = false
+  /// When a rival master was actually heard, and the split brain was logged.
+  var metRivalAt: Instant?
   /// Whether this node took over from a silent master, and has no sign yet that any host can reach it.
   var isUnwitnessed = false
   /// Whether the owner has taken its group again after a hiccup.
@@ -51,6 +51,8 @@ package struct Mastership: Hashable, Codable, Sendable {
     self.since = since
     self.phase = phase
   }
+
+  mutating func meetRival(at now: Instant) { (hasRival, metRivalAt) = (true, now) }
 
   package enum Phase: Hashable, Codable, Sendable {
     /// The kernel is adding the addresses.

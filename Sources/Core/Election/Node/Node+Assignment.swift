@@ -83,14 +83,8 @@ extension Node {
     // A rename always sets `isNews`, so the search for renamed groups can be skipped otherwise.
     if isNews, peer.forget(renamedTo: Array(served), at: now) { isAny = true }
     // A peer that has the same configuration and lists no addresses has exactly the groups of that configuration.
-    // Releases before 0.3.0 never list addresses for a group without VIPs, so such a record proves nothing.
-    let namesStandIns: Bool = heartbeat.version >= Version(0, 3, 0)
-    let isSettled =
-      heartbeat.fingerprint == settingsIndex.fingerprint
-      && served.contains { record in
-        record.addresses.isEmpty
-          && (namesStandIns || index(of: record.id).map { settings.groups[$0].virtualAddresses.isEmpty } != true)
-      }
+    let isSettled: Bool =
+      heartbeat.fingerprint == settingsIndex.fingerprint && served.contains(where: \.addresses.isEmpty)
     return isSettled && peer.forget(allBut: settingsIndex.groups) || isAny
   }
 

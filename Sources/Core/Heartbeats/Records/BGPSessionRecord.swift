@@ -1,4 +1,4 @@
-/// A node's count of BGP sessions, in a group's record. Only releases that rank nodes by BGP sessions send it.
+/// A node's count of BGP sessions, in a group's record.
 package struct BGPSessionRecord: Hashable, Codable, Sendable {
   package let established: UInt8
   package let missing: UInt8

@@ -18,13 +18,13 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var lacking: UInt16 = 0
   /// The number of VIPs in `lacking` that only lack a BGP session.
   package var unrouted: UInt16 = 0
-  /// The sender's BGP sessions. Nil without `bgp`, with anycast, and from a release that does not compare them.
+  /// The sender's BGP sessions. Nil without `bgp`, and with anycast.
   package var bgpSessions: BGPSessionRecord?
   /// Whether the sender would be eligible if the operator handed it the group.
   package var awaitsOperator: Bool = false
   /// Whether the receiver was the last master and no longer is. Only sent to a `handover-only` node.
   package var namesLastMaster: Bool = false
-  /// The sender's `handover-only` lists. Nil in a group without any, and from a release that follows only its own file.
+  /// The sender's `handover-only` lists. Nil in a group without any.
   package var handoverOnly: HandoverOnlyRecord?
   /// Whether the sender claims the group: it is about to become master, and waits only for its `before-promote` hook or
   /// for the peers' votes.
@@ -117,7 +117,7 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var keeping: KeepingRecord?
   /// For how many more seconds the sender's failback is damped.
   package var dampedSeconds: UInt16 = 0
-  /// The sender's database, in a group that follows a primary. Nil from a release that does not compare promotions.
+  /// The sender's database, in a group that follows a primary.
   package var role: RoleRecord?
 
   package init(
@@ -159,7 +159,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
 
 /// Tells a provisional successor that the old master has never lost its lease, so the successor must yield.
 package struct UnbrokenService: Hashable, Codable, Sendable {
-  /// Whether the old master is known to have received frames while it did not hear the successor.
+  /// Whether the old master is known to have received frames while it did not hear the successor. This counts only
+  /// where the old master sends no `Reception`, as when its file gives the successor no priority.
   package let hadTraffic: Bool
 
   package init(hadTraffic: Bool) { self.hadTraffic = hadTraffic }

@@ -5,7 +5,7 @@ import Base
 /// The `handover-only` list of a master. Of two lists, the greater one is the later.
 package struct HandoverOnlyList: Hashable, Comparable, Codable, Sendable {
   package let term: UInt64
-  /// Numbers the lists of one term from 1. It is 0 if the master has sent no list, as with earlier releases.
+  /// Numbers the lists of one term from 1. It is 0 if the master has sent no list.
   package let revision: UInt32
   /// The `handover-only` nodes, in ascending order of their IDs.
   package let nodes: [WireID]

@@ -40,7 +40,7 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var groups: [GroupRecord]
   /// The etcd cluster whose votes the sender counts; nil when it names none.
   package var arbiter: StoreIdentity?
-  /// The sender's report on its host; nil from release 0.1.0, and in a death notice.
+  /// The sender's report on its host; nil in a death notice.
   package var host: HostRecord?
   /// Outages for the receiver's journal, which the daemon adds where there is room.
   package var outages: [OutageNotice] = []

@@ -10,7 +10,7 @@ package struct HostRecord: Hashable, Codable, Sendable {
   package var hasRefusedFile: Bool
   /// When the node's maintenance ends automatically, by that node's clock.
   package var maintenanceEnd: Instant?
-  /// The longest time by which the node's agent has run late; nil before release 0.3.0.
+  /// The longest time by which the node's agent has run late; nil if the block leaves it out.
   package var worstLateness: Duration?
   /// The voters with which the node has no two-way contact; empty without a quorum.
   package var unreachedVoters: [WireID] = []

@@ -17,7 +17,7 @@ package struct OutageNotice: Hashable, Codable, Sendable {
   package let isPlanned: Bool
   /// The cause as printable ASCII, of at most `longestCause` bytes.
   package let cause: String
-  /// Whether clients may have been served. Earlier releases skip the block of such a notice.
+  /// Whether clients may have been served.
   package var isUncertain: Bool = false
 
   /// The most groups in one notice. With this limit and `longestCause`, any notice fits into a heartbeat on every path,

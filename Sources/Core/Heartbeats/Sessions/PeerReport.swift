@@ -9,7 +9,7 @@ package struct PeerReport: Hashable, Codable, Sendable {
   package let fingerprint: UInt64
   /// The etcd cluster that the peer uses as its arbiter; nil if the peer names none.
   package let arbiter: StoreIdentity?
-  /// The peer's report on its host; nil if the peer runs release 0.1.0.
+  /// The peer's report on its host; nil if its heartbeat had none.
   package let host: HostRecord?
   /// When the peer's maintenance expires, on the local clock.
   package let maintenanceEnd: Instant?

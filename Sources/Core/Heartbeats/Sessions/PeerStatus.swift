@@ -13,19 +13,8 @@ package struct PeerStatus: Hashable, Sendable {
   package let oneWaySince: Instant?
   /// The fingerprint of the peer's configuration; nil before the peer was heard.
   package let fingerprint: UInt64?
-  /// Whether the peer's release forwards connections to a draining node, and lets that node take the group back.
-  package let knowsDrains: Bool
-  /// Whether the peer's release keeps its sockets while a takeover is provisional.
-  package let knowsRideThrough: Bool
-  /// Whether the peer's release reruns its probes when the master asks. That was added together with ride-through.
-  package var knowsRechecks: Bool { knowsRideThrough }
-  /// Whether the peer's release reruns its probes for any failure, and takes a group while all nodes are unhealthy.
-  package let knowsSharedFailures: Bool
-  /// Whether the peer's release (0.4.0 or later) lets the last master resume, yields after a provisional takeover, and
-  /// keeps a manual handover in force.
-  package var knowsIncumbency: Bool { knowsSharedFailures }
-  /// Whether the peer's release offers to keep a group only if its failures are shared, and takes it from a worse master.
-  package let tellsSharedFailures: Bool
+  /// The peer's release; nil before the peer was heard.
+  package let version: Version?
   /// When the peer was declared dead for its silence; nil if it is alive or died otherwise.
   package let silentSince: Instant?
   /// Whether this host received any frame during the peer's last silence; nil if that is unknown.
@@ -49,10 +38,7 @@ package struct PeerStatus: Hashable, Sendable {
     isTwoWay = session.isTwoWay
     oneWaySince = session.isAlive ? session.report?.oneWaySince : nil
     fingerprint = session.report?.fingerprint
-    knowsDrains = session.report.map { $0.version >= Version(0, 2, 0) } ?? false
-    knowsRideThrough = session.report.map { $0.version >= Version(0, 3, 0) } ?? false
-    knowsSharedFailures = session.report.map { $0.version >= Version(0, 4, 0) } ?? false
-    tellsSharedFailures = session.report.map { $0.version >= Version(0, 5, 0) } ?? false
+    version = session.report?.version
     hadTraffic = session.traffic.hasReceived
     receivesNothing = !isAlive && session.traffic.isQuiet
     isolation = session.traffic.isolation(isSilent: !isAlive)
@@ -71,9 +57,7 @@ package struct PeerStatus: Hashable, Sendable {
 
   private init() {
     (isAlive, isTwoWay, oneWaySince, fingerprint, death) = (false, false, nil, nil, nil)
-    (knowsDrains, knowsRideThrough, knowsSharedFailures) = (false, false, false)
-    tellsSharedFailures = false
-    (bootID, silentSince, hadTraffic) = (nil, nil, nil)
+    (bootID, version, silentSince, hadTraffic) = (nil, nil, nil, nil)
   }
 
   /// The placeholder for this node, which has no session with itself.

@@ -61,7 +61,7 @@ extension Snapshot {
     report.provider = ProviderReport(of: group.settings, in: self)
     report.pendingMove = group.pendingMove.map { PendingMoveReport(node: $0.node, cause: .init($0.cause)) }
     report.handoverOnly = group.handoverOnly.map {
-      HandoverOnlyReport(nodes: $0.nodes, differing: $0.differing, unaware: $0.unaware)
+      HandoverOnlyReport(nodes: $0.nodes, differing: $0.differing)
     }
     report.drainMilliseconds = (group.settings.delivery.drainOrOverlap ?? .zero).nanoseconds / 1_000_000
     report.manualHandover = group.handoverEndsAt.map { GroupReport.ManualHandover(failbackTo: settings.nodes[$0].name) }
@@ -203,7 +203,7 @@ extension Snapshot {
     let silent = names(.silent)
     if !votes.isInForce {
       let causes =
-        (unaware.isEmpty ? [] : [sentence(unaware, "runs", "run") + " a release or a configuration without quorum"])
+        (unaware.isEmpty ? [] : [sentence(unaware, "runs", "run") + " a configuration without quorum"])
         + (silent.isEmpty ? [] : [sentence(silent, "has not been seen", "have not been seen")])
       guard !causes.isEmpty else { return [] }
       return ["no quorum yet: \(causes.joined(separator: ", ")), so a network partition can still cause split brain"]

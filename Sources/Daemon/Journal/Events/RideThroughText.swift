@@ -35,7 +35,6 @@ extension RideThroughStep.Cause {
     case .timeout: "\(node) was not back and healthy in time"
     case .declined(.stopping): "\(node) is stopping"
     case .declined(.restarted): "\(node) has restarted, and has kept no connections"
-    case .declined(.oldRelease): "the release on \(node) has no ride-through"
     case .declined(.ineligible(let code)):
       "\(node) is back, but not eligible (\(Reason.text(code: code) ?? "unknown cause"))"
     case .declined(.gaveUp): "\(node) is back, but has given up the group and its connections"

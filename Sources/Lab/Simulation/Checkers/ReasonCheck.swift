@@ -171,7 +171,7 @@ final class ReasonCheck {
       }
       return nil
     case .yielded, .yieldedToIncumbent, .yieldedToSuccessor, .yieldedToPrimary, .yieldedToRouted, .yieldedUnheard,
-      .yieldedToOldMaster, .yieldedToChosen:
+      .yieldedToOldMaster, .yieldedToChosen, .yieldedToUnsupported:
       guard let other, words.heardMaster.contains(WireLog.PeerKey(host: host, group: group, other: other)) else {
         return "it has never heard that it is"
       }
@@ -284,7 +284,7 @@ extension Reason {
       .handedOverBy(let node, _, _), .handedOverTo(let node, _, _), .successorFailed(let node), .yielded(let node),
       .yieldedToIncumbent(let node), .yieldedToSuccessor(let node), .yieldedToPrimary(let node),
       .yieldedToRouted(let node), .yieldedUnheard(let node), .yieldedToOldMaster(let node), .yieldedToChosen(let node),
-      .masterSilent(let node, _), .masterDeaf(let node, _), .tookPrecedence(let node):
+      .masterSilent(let node, _), .masterDeaf(let node, _), .tookPrecedence(let node), .yieldedToUnsupported(let node):
       node
     case .givenUp, .joined, .started, .peersHeard, .listened, .noMaster, .noMajority, .late, .stoodStill, .leaseExpired,
       .ineligible,

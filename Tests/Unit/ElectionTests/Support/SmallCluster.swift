@@ -26,7 +26,7 @@ struct SmallCluster {
     var hasSecondNetwork = false
     /// The frames that it has received.
     var frames: UInt64 = 0
-    /// Its heartbeats are those of 0.1.0.
+    /// It poses as release 0.3.0, which neither sends nor reads the blocks by which a master keeps its place.
     var isOld: Bool = false
     /// What each probe finds when it runs afresh.
     var services: [String: ProbeOutcome] = [:]
@@ -165,16 +165,12 @@ struct SmallCluster {
       inputs.append((host, .framesCounted(hosts[host].frames, anywhere: hosts[host].frames + elsewhere)))
     case .send(_, let peer) where hosts[host].isMute || hosts[peer].isDeaf: break
     case .send(var heartbeat, let peer) where !hosts[host].isCut && !hosts[peer].isCut:
-      if hosts[host].isOld { heartbeat.version = Version(0, 1, 0) }
-      if hosts[peer].isOld { for index in heartbeat.groups.indices { heartbeat.groups[index].drain = nil } }
-      for index in heartbeat.groups.indices where heartbeat.groups[index].hasStandIns {
-        guard hosts[host].isOld || hosts[peer].isOld else { break }
-        (heartbeat.groups[index].addresses, heartbeat.groups[index].hasStandIns) = (AddressSpans(), false)
-      }
-      if hosts[host].isOld || hosts[peer].isOld {
-        heartbeat.standing = nil
-        heartbeat.replacement = nil
-        for index in heartbeat.groups.indices { heartbeat.groups[index].handoverOnly = nil }
+      if hosts[host].isOld { heartbeat.version = Version(0, 3, 0) }
+      for index in heartbeat.groups.indices where hosts[host].isOld || hosts[peer].isOld {
+        var record = heartbeat.groups[index]
+        (record.resumes, record.lastingSince, record.servesOn, record.reception) = (nil, nil, nil, nil)
+        (record.isFenced, record.handoverOnly) = (false, nil)
+        heartbeat.groups[index] = record
       }
       inputs.append((peer, .heartbeat(heartbeat)))
     case .addAddresses(let group, let operation, _), .removeAddresses(let group, let operation, _),

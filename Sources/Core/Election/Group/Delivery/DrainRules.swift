@@ -40,13 +40,7 @@ struct DrainRules {
   }
 
   /// Why this draining node cannot take the group back while there is no master; nil if it can, and peers wait for it.
-  var obstacleToTakingBack: String? {
-    if let unfitness, unfitness != .holdDown { return unfitness.description }
-    let unaware: Int? = peers.indices.first {
-      peers.eligibleRank(of: $0, context) != nil && !context.peers[$0].knowsDrains
-    }
-    return unaware.map { "there is no master, and \(context.names[$0]) runs a version that does not wait for a drain" }
-  }
+  var obstacleToTakingBack: String? { unfitness == .holdDown ? nil : unfitness?.description }
 
   /// Whether packets of existing connections still reach this host while the given node is master.
   func isReached(beside master: Int) -> Bool { isOverlap || peers[master].record?.forwards == true }
@@ -70,7 +64,6 @@ struct DrainRules {
 
   func whyNothingIsForwarded(by successor: Int) -> String {
     let name: String = context.names[successor]
-    guard context.peers[successor].knowsDrains else { return "\(name) runs a version that cannot forward; upgrade it" }
     let detail: String = peers[successor].record?.forwardingFault.map { ": \($0.text)" } ?? "; see the log on \(name)"
     return "\(name) cannot forward to \(context.names[context.here])\(detail)"
   }

@@ -111,8 +111,7 @@ struct Forwarder: Hashable, Codable, Sendable {
       )
       if let record, record.state != .master {
         reported[name] = record.drain.map { Report(term: $0.term) }
-      } else if let last = former[name], pass.context.peers[node].knowsIncumbency,
-        pass.context.peers[node].death != .shutdownNotice,
+      } else if let last = former[name], pass.context.peers[node].death != .shutdownNotice,
         record == nil || record?.displaced?.node == pass.context.ids[pass.here], !Self.isLeftOut(node, rules)
       {
         let since: Instant = last.absentSince ?? pass.now

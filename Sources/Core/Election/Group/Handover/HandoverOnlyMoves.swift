@@ -1,5 +1,5 @@
-// Some nodes get a group only by `baton handover`. Such a node is ineligible until the operator asks, so that no peer,
-// of whatever version, waits for it or offers it the group. Docs/Design/Election.md#manual-moves
+// Some nodes get a group only by `baton handover`. Such a node is ineligible until the operator asks, so that no peer
+// waits for it or offers it the group. Docs/Design/Election.md#manual-moves
 
 import Base
 import Settings

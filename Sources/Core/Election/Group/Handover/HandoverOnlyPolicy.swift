@@ -47,8 +47,7 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
     if listed.isEmpty, differing.isEmpty { return nil }
     return HandoverOnlyStatus(
       nodes: listed.map { context.names[$0] },
-      differing: differing.map { context.names[$0] },
-      unaware: listed.filter { Self.isUnaware(peers[$0]) }.map { context.names[$0] }
+      differing: differing.map { context.names[$0] }
     )
   }
 
@@ -115,15 +114,6 @@ struct HandoverOnlyPolicy: Hashable, Codable, Sendable {
   private static func list(in report: GroupRecord) -> HandoverOnlyList? {
     report.handoverOnly.flatMap { $0.list.term <= report.term ? $0.list : nil }
   }
-
-  // MARK: Earlier releases
-
-  /// Whether a peer considers itself eligible because its release follows only its own file.
-  static func isUnaware(_ peer: PeerRecord) -> Bool {
-    guard let record = peer.record, record.handoverOnly == nil, record.state != .master else { return false }
-    return record.isEligible || peer.isOverruled
-  }
-
 }
 
 /// The `handover-only` list in force, and the live nodes that disagree with it.
@@ -131,6 +121,4 @@ package struct HandoverOnlyStatus: Hashable, Sendable {
   package let nodes: [String]
   /// The nodes that follow the list in force although their own configuration has a different one.
   package let differing: [String]
-  /// The listed nodes of an earlier release that consider themselves eligible.
-  package let unaware: [String]
 }

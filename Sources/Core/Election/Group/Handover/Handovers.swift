@@ -33,8 +33,8 @@ struct Handovers: Hashable, Codable, Sendable {
   /// The index of the last live master that was seen, or of the successor to which the group was released.
   var lastMaster: Int?
   private(set) var unaccepted: UnacceptedRelease?
-  /// Whether this node's preemption is suspended, because the operator moved the group from it to a VRRP router or an
-  /// earlier release, which cannot report a manual handover itself.
+  /// Whether this node's preemption is suspended, because the operator moved the group from it to a VRRP router, which
+  /// cannot report a manual handover itself.
   var isPreemptionHeld: Bool = false
 
   /// The timeout of `baton handover`, not counting the time for hooks.

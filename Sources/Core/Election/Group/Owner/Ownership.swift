@@ -127,16 +127,14 @@ struct Ownership: Hashable, Codable, Sendable {
 
   // MARK: The stand-in
 
-  /// Whether the node may still come back for the group: it supports ride-through, and has not stopped or given up.
+  /// Whether the node may still come back for the group: it has not stopped or given up.
   private static func mayReturn(_ node: Int, _ peers: PeerTable, _ context: Context) -> Bool {
-    let status: PeerStatus = context.peers[node]
-    guard status.knowsRideThrough || status.fingerprint == nil, status.death != .shutdownNotice else { return false }
+    guard context.peers[node].death != .shutdownNotice else { return false }
     return peers.report(of: node, context).map { $0.state == .master || $0.awaitsReturn } ?? true
   }
 
   private static func refusal(of node: Int, _ peers: PeerTable, _ context: Context) -> RideThroughStep.Refusal {
     if context.peers[node].death == .shutdownNotice { return .stopping }
-    if !context.peers[node].knowsRideThrough { return .oldRelease }
     if peers[node].hasRestarted { return .restarted }
     guard let record = peers.report(of: node, context), !record.isEligible else { return .gaveUp }
     return .ineligible(record.reason)

@@ -5,7 +5,7 @@ import Heartbeats
 struct AddressList {
   private let spans: AddressSpans
   private let isExact: Bool
-  /// A hash of the exact addresses, for a list with too many ranges for a heartbeat. Release 0.1.0 sends none.
+  /// A hash of the exact addresses, for a list with too many ranges for a heartbeat.
   let digest: UInt64?
 
   /// Creates the exact list of this node's own VIPs.

@@ -33,9 +33,6 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   /// Whether the peer fell silent while this node was master and has not reported since, so that it may be running
   /// `before-promote`.
   var mayPromoteUnheard = false
-  /// Whether the peer reports being eligible although the `handover-only` list in force names it. `record` is then
-  /// altered to say that the peer awaits the operator.
-  private(set) var isOverruled: Bool = false
   /// Since when the peer, as a master that does not hear this node, has reported that it receives no frames.
   var quietSince: Instant?
   /// Until when the peer is disregarded as a master, because it receives no frames.
@@ -43,13 +40,6 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   var isDeaf: Bool { deafUntil != nil }
 
   init(joinedAt: Instant? = nil) { self.joinedAt = joinedAt }
-
-  /// The record as the peer sent it, without the changes that `setOverruled` makes.
-  private var reported: GroupRecord? {
-    guard isOverruled, var sent = record else { return record }
-    (sent.isEligible, sent.awaitsOperator) = (true, false)
-    return sent
-  }
 
   /// Whether the peer is known to have the group in its configuration, and so reports on it if asked.
   func knowsGroup(_ status: PeerStatus) -> Bool {
@@ -77,21 +67,14 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   /// acknowledges a revoked vote.
   mutating func note(_ new: GroupRecord, said: Instant, answering: Instant, under fingerprint: UInt64?) -> RuleResult {
     (self.said, answered, spokenUnder) = (said, answering, fingerprint)
-    guard let revoked = revokedAt, answering >= revoked else { return reported == new ? .settled : .changed }
+    guard let revoked = revokedAt, answering >= revoked else { return record == new ? .settled : .changed }
     revokedAt = nil
     return .changed
   }
 
   /// Discards the peer's last report and everything derived from it.
   mutating func forget() {
-    (record, said, answered, refusedUntil, revokedAt, isOverruled) = (nil, nil, nil, nil, nil, false)
-  }
-
-  mutating func setOverruled(_ new: Bool) {
-    guard new != isOverruled else { return }
-    isOverruled = new
-    record?.isEligible = !new
-    record?.awaitsOperator = new
+    (record, said, answered, refusedUntil, revokedAt) = (nil, nil, nil, nil, nil)
   }
 
   /// Stores a new or changed report from the peer.
@@ -99,7 +82,6 @@ package struct PeerRecord: Hashable, Codable, Sendable {
   /// - Parameter masterSince: The report's `masterSince`, converted to this node's clock.
   mutating func store(_ new: GroupRecord, masterSince: Instant?) {
     mayPromoteUnheard = false
-    setOverruled(false)
     // The converted time is stored only when the reported one changes, so that heartbeat delays do not make it drift.
     if new.masterSince != record?.masterSince { self.masterSince = masterSince ?? self.masterSince }
     // A peer that has just become eligible no longer has its reason to refuse a handover.

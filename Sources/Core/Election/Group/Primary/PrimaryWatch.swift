@@ -176,7 +176,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     return theirs.history?.isLater(than: former) == true
   }
 
-  /// Returns the role of each node's database. An eligible node of a release that sends no role counts as primary.
+  /// Returns the role of each node's database. An eligible node whose file asks for no role counts as primary.
   func roles(_ peers: PeerTable, _ context: Context) -> [RoleRecord.Role] {
     peers.indices.map { node in
       guard let record = peers.report(of: node, context) else { return node == context.here ? role : .unknown }

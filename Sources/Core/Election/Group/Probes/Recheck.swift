@@ -108,8 +108,7 @@ struct Recheck: Hashable, Codable, Sendable {
     }
     let id: WireID = pass.context.ids[successor]
     // A successor whose probe is not being run would never answer, and clients would wait for the deadline.
-    let canAnswer: Bool =
-      pass.context.peers[successor].knowsRechecks && peers[successor].record?.failedHooks.hasStaleProbe != true
+    let canAnswer: Bool = peers[successor].record?.failedHooks.hasStaleProbe != true
     guard peers[successor].record?.rechecked == round || !canAnswer else {
       current.confirmed.remove(id)
       return .pending

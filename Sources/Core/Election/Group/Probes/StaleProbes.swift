@@ -45,8 +45,7 @@ struct StaleProbes: Hashable, Codable, Sendable {
     gaps[name].map { Excuse(.notRun, until: now < $0.lowerBound + Self.patience ? $0.lowerBound + Self.patience : nil) }
   }
 
-  /// Whether the probes that are stale on this node run and pass on the node that sent `record`. Releases before 0.4.0
-  /// run every program.
+  /// Whether the probes that are stale on this node run and pass on the node that sent `record`.
   func pass(in record: GroupRecord, _ settings: GroupSettings) -> Bool {
     guard !record.failedHooks.hasStaleProbe, record.probeList ?? settings.probeList == settings.probeList else {
       return false

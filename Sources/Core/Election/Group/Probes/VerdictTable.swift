@@ -1,4 +1,4 @@
-// Heartbeats of every release carry their sender's verdicts, so each node can compare them without asking.
+// Heartbeats carry their sender's verdicts, so each node can compare them without asking.
 
 import Base
 import Health

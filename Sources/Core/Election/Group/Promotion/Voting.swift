@@ -16,8 +16,7 @@ import Settings
 enum QuorumActivation: Hashable, Codable, Sendable {
   /// The quorum is presumed to be in force: no node has reported otherwise since this node loaded the group.
   case assumed
-  /// Some nodes do not vote, because a configuration change is under way or an older release runs. A master needs no
-  /// majority until all nodes vote.
+  /// Some nodes do not vote, because a configuration change is under way. A master needs no majority until all nodes vote.
   case incomplete
   /// All nodes have reported that they vote.
   case complete
@@ -128,7 +127,7 @@ struct Voting: Hashable, Codable, Sendable {
   /// Returns the peers that want the group, have two-way contact, and were heard within the length of a lease.
   private static func candidates(_ peers: PeerTable, _ quorum: QuorumContext, _ context: Context) -> [Int] {
     peers.indices.filter { node in
-      context.peers[node].isTwoWay && peers[node].record?.wantsGroup == true && !peers[node].isOverruled
+      context.peers[node].isTwoWay && peers[node].record?.wantsGroup == true
         && quorum.leaseEnds[node].map { context.now < $0 } ?? false
     }
   }
@@ -155,8 +154,7 @@ struct Voting: Hashable, Codable, Sendable {
     let open: Int
     /// Whether the nodes' votes fall short of a majority even if all outstanding answers are yes.
     let isUnwinnable: Bool
-    /// Whether any voter has refused. A rival that the `handover-only` list excludes does not count, since that rival
-    /// must be the one to withdraw.
+    /// Whether any voter has refused.
     let isRefused: Bool
   }
 
@@ -182,7 +180,7 @@ struct Voting: Hashable, Codable, Sendable {
       isMajority: votes + (isArbitrated == true ? quorum.arbiterVotes : 0) >= quorum.majority,
       open: open,
       isUnwinnable: votes + open < quorum.majority,
-      isRefused: answered.contains { peers[$0].record?.grants == false && !peers[$0].isOverruled }
+      isRefused: answered.contains { peers[$0].record?.grants == false }
     )
   }
 

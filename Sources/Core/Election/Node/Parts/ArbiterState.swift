@@ -58,7 +58,7 @@ struct ArbiterState: Hashable, Codable, Sendable {
   }
 
   private func isInAccord(_ session: PeerSession, with store: ArbiterStore) -> Bool {
-    // A peer names no etcd cluster if it runs release 0.1.0 or has not reached etcd yet.
+    // A peer names no etcd cluster if it has not reached etcd yet.
     guard let theirs = session.report?.arbiter else { return store.isUnanimous }
     guard theirs == store.identity else { return false }
     // A report from before this node changed its etcd cluster does not count: two nodes that do not hear each other

@@ -14,7 +14,8 @@ package enum Alarm: Hashable, Codable, Sendable {
   // The timeout of `before-promote`, and the backoff after it has refused.
   case promotionHook, promotionPause
   // Timers of a master.
-  case announcement, repair, removalRetry, kernel, oneWayRival, successorPause, masterHook, session, recheck
+  case announcement, repair, removalRetry, kernel, oneWayRival, unsupportedRival, successorPause, masterHook, session,
+    recheck
   // The delay before a new master prepends its BGP AS path.
   case plainPath
   // The grace period in which a probe's failure does not count yet.

@@ -55,6 +55,8 @@ package enum Reason: Hashable, Codable, Sendable {
   case yieldedToRouted(node: String)
   /// This node yielded in a split brain, because the other master cannot hear it and so would never yield.
   case yieldedUnheard(node: String)
+  /// This node yielded in a split brain, because the other master's release is too old to agree on which one stays.
+  case yieldedToUnsupported(node: String)
   /// This agent woke up later than its lease allows, or late in the middle of a takeover.
   case late(Duration)
   /// This host was paused, together with its clock, for longer than its lease.
@@ -112,6 +114,7 @@ extension Reason: CustomStringConvertible {
     case .yieldedToRouted(let node): "yielded to \(node), which is also master and has more of its BGP sessions"
     case .yieldedUnheard(let node):
       "yielded to \(node), which is also master and does not receive this node's heartbeats"
+    case .yieldedToUnsupported(let node): "yielded to \(node), which is also master and runs an unsupported release"
     case .late(let lateness): "the agent woke up \(lateness.readable) late, so a peer may have taken over"
     case .stoodStill: "this host was paused for longer than its lease"
     case .leaseExpired: "the lease expired before the agent renewed it"
@@ -142,7 +145,7 @@ extension Reason: CustomStringConvertible {
     case .handedOverBy: 8
     case .handedOverTo: 9
     case .successorFailed: 10
-    case .yielded: 11
+    case .yielded, .yieldedToUnsupported: 11
     case .yieldedUnheard: 12
     case .late: 13
     case .recovered: 14

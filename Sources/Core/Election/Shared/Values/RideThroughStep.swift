@@ -37,7 +37,7 @@ package enum RideThroughStep: Hashable, Sendable {
 
   /// Why the old master does not ask for the group back.
   package enum Refusal: Hashable, Sendable {
-    case stopping, restarted, oldRelease
+    case stopping, restarted
     /// Carries the code of the `Reason` in its heartbeat.
     case ineligible(UInt8)
     case gaveUp

@@ -29,15 +29,13 @@ struct ForwardingOrder: Sendable {
   /// - Parameters:
   ///   - group: Nil when a reload has removed it.
   ///   - hasConnections: Whether this host has live connections, as master, from a drain or from before a hiccup.
-  ///   - responders: The nodes whose version answers a `TransitProbe`.
   init(
     _ forwarding: Forwarding,
     group: GroupSettings?,
     id: WireID,
     settings: ClusterSettings,
     ports: [String: PingExchange.Port],
-    hasConnections: Bool,
-    responders: Set<String> = []
+    hasConnections: Bool
   ) {
     var (links, checks): ([ForwardingPlan.Link], [HopCheck]) = ([], [])
     var nodes: [IPAddress: Set<WireID>] = [:]
@@ -60,7 +58,7 @@ struct ForwardingOrder: Sendable {
       guard forwarding.isFresh, let port = ports[interface] else { continue }
       checks += hops.compactMap { Self.check($0, on: interface, port, for: addresses, settings) }
       // The first hop is the node that offers the group, and only that one answers.
-      if let hop = forwarding.chain.first, responders.contains(hop.node), let mac = hop.macs[interface] {
+      if let hop = forwarding.chain.first, let mac = hop.macs[interface] {
         transits.append(TransitCheck(node: hop.node, at: mac, on: interface, port, vips: addresses))
       }
     }

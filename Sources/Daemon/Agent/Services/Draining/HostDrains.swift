@@ -127,9 +127,6 @@ final class HostDrains: HostService {
   ) {
     let group: GroupSettings? = driver.settings(of: request.group)
     let isAwaited: Bool = group.map { awaited.contains($0.name) } ?? false
-    let responders: [PeerSession] = driver.peers.filter { (session: PeerSession) -> Bool in
-      session.report.map { $0.version >= TransitResponder.leastVersion } ?? false
-    }
     let order = ForwardingOrder(
       forwarding,
       group: group,
@@ -137,8 +134,7 @@ final class HostDrains: HostService {
       settings: driver.settings,
       ports: ports,
       // In all other cases, this host's sockets on the VIPs are stale.
-      hasConnections: isAwaited || driver.holds(request.group) || !draining.isDisjoint(with: forwarding.addresses),
-      responders: Set(responders.map { driver.settings.nodes[$0.node].name })
+      hasConnections: isAwaited || driver.holds(request.group) || !draining.isDisjoint(with: forwarding.addresses)
     )
     forwarder.forward(order, operation: request.operation, for: driver.bound)
   }

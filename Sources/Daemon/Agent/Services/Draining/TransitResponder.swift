@@ -21,8 +21,6 @@ final class TransitResponder: Sendable {
   private let thread = NIOThreadPool(numberOfThreads: 1)
   private let state = Mutex(State())
 
-  /// The first version of Baton that answers transit probes.
-  static let leastVersion = Version(0, 3, 0)
   /// How long probes are answered. This exceeds the time that a handover offer stays open, not counting hooks.
   private static let offerTime: Duration = .seconds(3)
 
