@@ -300,7 +300,7 @@ extension Group {
       let giver = context.names.firstIndex(of: name), context.peers[giver].isTwoWay,
       let record = peers.report(of: giver, context), record.state == .backup
     else { return false }
-    return record.awaitsOperator || record.reason == Reason.ineligible(.maintenance).code
+    return Ineligibility.allowingTakingBack.contains { Reason.ineligible($0).code == record.reason }
   }
 
   /// Whether a majority has given the group to another node for good. While this one still reports being master, it

@@ -90,7 +90,7 @@ extension Group {
     }
     // The time in which this node could not have taken over itself does not count as waiting for others.
     backup.electableSince = hearsMajority(pass.context) ? backup.electableSince ?? pass.now : nil
-    let waitingSince: Instant = max(start, promotion.candidacy?.since ?? start, backup.electableSince ?? pass.now)
+    let waitingSince: Instant = max(contendsSince(as: backup, otherwise: start), backup.electableSince ?? pass.now)
     // The backups' timeouts expire in the order of their ranks, so that no two take over at once.
     var end: Instant = waitingSince + timeout(pass.context) + pass.context.rankDelay * better.count
     if !isNew, let former = backup.timeoutEnds { end = max(end, former) }
@@ -101,6 +101,12 @@ extension Group {
       at: pass.now
     )
     state = .backup(backup)
+  }
+
+  /// Since when this node has been eligible while the group has had no master. `otherwise` stands for either time if
+  /// that has not begun.
+  func contendsSince(as backup: Backup, otherwise: Instant) -> Instant {
+    max(backup.masterlessSince ?? otherwise, promotion.candidacy?.since ?? otherwise)
   }
 
   func obstacleToTakeover(as backup: Backup, _ context: Context) -> TakeoverObstacle? {

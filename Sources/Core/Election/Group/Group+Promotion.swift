@@ -84,8 +84,7 @@ extension Group {
     }
     // A backup has been asking for the missing reports during its rank delay already.
     let firstAsked: Instant =
-      state.backup.map { max($0.contest.since, $0.masterlessSince ?? start, promotion.candidacy?.since ?? start) }
-      ?? start
+      state.backup.map { max($0.contest.since, contendsSince(as: $0, otherwise: start)) } ?? start
     let awaitsFirstReport: Bool =
       pass.now < firstAsked + Timing.firstReport && better.contains { mayBeUnreportedMaster($0, pass.context) }
     guard isOpen || awaitsFirstReport else { return .over }

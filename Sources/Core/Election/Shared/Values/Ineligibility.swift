@@ -69,8 +69,10 @@ package enum Ineligibility: Hashable, Codable, Sendable {
     }
   }
 
-  /// Whether a node that is ineligible for this cause still takes the group back when its successor fails.
-  var allowsTakingBack: Bool { self == .maintenance || self == .awaitsOperator }
+  /// The causes despite which a node takes the group back when its successor fails.
+  static let allowingTakingBack: [Ineligibility] = [.maintenance, .awaitsOperator]
+
+  var allowsTakingBack: Bool { Self.allowingTakingBack.contains(self) }
 
   /// The cause that a handover reports when this ineligibility has triggered it.
   var cause: HandoverCause {
