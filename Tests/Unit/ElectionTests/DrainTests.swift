@@ -104,6 +104,13 @@ struct DrainTests {
     #expect(cluster[0].ends == [.deadline] && cluster[0].notified == [.backup])
   }
 
+  @Test func `lets the successor check its path from the offer on`() throws {
+    var cluster: SmallCluster = try .make()
+    cluster.move(from: 0, to: "b")
+    #expect(cluster[0].did("answerTransitProbes", "drainAddresses") == ["answerTransitProbes", "drainAddresses"])
+    #expect(cluster[1].did("answerTransitProbes").isEmpty)
+  }
+
   @Test func `is skipped with a reason where the successor cannot forward`() throws {
     let faults: [(change: (inout SmallCluster.Host) -> Void, words: String)] = [
       ({ $0.forwardingFailure = "no answer" }, "b cannot forward to a: no answer"),

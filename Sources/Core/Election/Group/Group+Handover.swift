@@ -155,11 +155,14 @@ extension Group {
   /// Offers the group to a successor, unless the rate limit on moves makes this group wait.
   mutating func offer(to successor: Int, cause: HandoverCause, _ pass: inout Pass) -> RuleResult {
     if cause != .operator, waitForSlot(of: .handover, &pass) == .pending { return .settled }
-    let timeout: Duration =
-      (settings.hooks[.beforePromote]?.timeout ?? .zero) + DeliveryState.preparationTime(settings.delivery)
+    let hookTime: Duration = settings.hooks[.beforePromote]?.timeout ?? .zero
+    let timeout: Duration = hookTime + DeliveryState.preparationTime(settings.delivery)
     handovers.begin(Handover(.offer, with: successor, cause: cause, timeout: timeout, pass.context), &pass)
     // Discard the successor's answer to an earlier offer.
     peers[successor].record?.handover = .none
+    if settings.delivery.link?.drain != nil {
+      pass.emit(.answerTransitProbes(settings.virtualAddresses, after: hookTime))
+    }
     pass.journal(.handoverBegan(group: settings.name, to: pass.context.names[successor], cause: cause))
     return .changed
   }

@@ -93,6 +93,7 @@ final class HostEffects {
       drains.begin(addresses, (group, operation), for: driver)
     case .countConnections(let group, let operation, let addresses):
       drains.count(addresses, (group, operation), for: driver)
+    case .answerTransitProbes(let addresses, let delay): drains.answerTransitProbes(for: addresses, after: delay)
     case .forward(let group, let operation, let forwarding):
       drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
     case .countFrames(let interfaces, let anywhere): countFrames(on: interfaces, andAnywhere: anywhere, for: driver)
@@ -129,9 +130,7 @@ final class HostEffects {
         bound.execute { $0.handle(.hookFinished(group: group, operation: operation, refusal: refusal)) }
       }
     case .cancelHook(let group, let operation): services.hooks.cancel(group, operation)
-    case .journal(let event):
-      latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
-      drains.note(event, for: driver)
+    case .journal(let event): latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
     case .left:
       programs.stop()
       lease.leave(isClean: network.present.isEmpty)

@@ -21,7 +21,7 @@ extension Command.EffectKind {
         .allowAddresses, .beat,
         .holdClients, .keepSockets, .refuseClients, .keepRole, .keepHandoverOnly, .keepOwner,
         .retimeGate,
-        .countFrames, .askLinks, .keepSharedFailures:
+        .countFrames, .askLinks, .answerTransitProbes, .keepSharedFailures:
         .keep
       case .answer: .answer
       }

@@ -11,6 +11,11 @@ extension World {
     guard let agent = hosts[host].agent else { return }
     agent.isBusy = true
     while let upcoming = agent.underWay ?? agent.runner.upcoming {
+      // Transit probes are not simulated, so no fault strikes at this effect.
+      if case .answerTransitProbes = upcoming {
+        _ = agent.runner.next(at: hosts[host].clock.time(at: now))
+        continue
+      }
       if !upcoming.isBookkeeping { strike(.before, upcoming, host) }
       guard hosts[host].agent?.incarnation == incarnation else { return }
       guard agent.isRunning, !waitsForGate(agent, upcoming, host) else {
@@ -60,7 +65,7 @@ extension World {
     checks.hiccups.willCarryOut(effect, host, self)
     hosts[host].agent?.resetter?.follow(effect)
     switch effect {
-    case .limit: break
+    case .limit, .answerTransitProbes: break
     case .allowAddresses(let until): hosts[host].agent?.addressesUntil = until
     case .beat(let until, _):
       hosts[host].agent.map { beat($0, host, until: until) }

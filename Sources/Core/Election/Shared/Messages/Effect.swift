@@ -55,6 +55,9 @@ package enum Effect: Hashable, Sendable {
   case countFrames(interfaces: Set<String>, andAnywhere: Bool)
   /// Ask neighbours by ARP or neighbour discovery. Answered by one `Input.linksAnswered`.
   case askLinks([LinkQuestion])
+  /// Answer the probes by which a successor checks that it can forward these VIPs to this host. The successor may take
+  /// the given time before it sends them.
+  case answerTransitProbes([VirtualAddress], after: Duration)
   /// Replace the group's rules for forwarding to draining nodes; answered by `Input.forwardingChanged` with the same
   /// operation.
   case forward(group: WireID, operation: UInt64, Forwarding)
@@ -130,7 +133,7 @@ extension Effect {
       .removeAddresses, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer, .keepTerm,
       .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .keepFiles, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
-      .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames, .askLinks:
+      .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames, .askLinks, .answerTransitProbes:
       false
     }
   }

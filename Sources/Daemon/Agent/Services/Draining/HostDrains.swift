@@ -1,4 +1,5 @@
-// Dispatches the effects of a drain, except those on the gate, to their threads, and returns the results to the node.
+// In a drain, the old master keeps its VIPs until its connections have ended, and the successor forwards their packets
+// to it. This file does both jobs on the host, and reports the results to the election.
 
 import Base
 import Election
@@ -72,13 +73,9 @@ final class HostDrains: HostService {
 
   // MARK: The old master
 
-  /// Lets the successor check that it can forward here, once an event says that a group was offered.
-  func note(_ event: Event, for driver: NodeDriver) {
-    guard case .handoverBegan(let name, _, _) = event, let group = driver.settings(of: WireID(name: name)),
-      group.delivery.link?.drain != nil
-    else { return }
-    // The successor runs its `before-promote` hook before it probes, so the responder waits that much longer.
-    responder.answer(for: group.virtualAddresses.map(\.address), after: group.hooks[.beforePromote]?.timeout ?? .zero)
+  /// Lets the successor check that it can forward here.
+  func answerTransitProbes(for addresses: [VirtualAddress], after delay: Duration) {
+    responder.answer(for: addresses.map(\.address), after: delay)
   }
 
   /// Keeps VIPs on this host for their open connections. The result reaches the node as an input.
