@@ -48,19 +48,19 @@ extension ByteWriter {
       if !record.addresses.isEmpty { writer.writeBlock(kind.rawValue) { $0.write(record.addresses) } }
       if !record.leaving.isEmpty { writer.writeBlock(BlockType.leaving.rawValue) { $0.write(record.leaving) } }
       if let digest = record.addressDigest { writer.writeBlock(BlockType.digest.rawValue) { $0.write(digest) } }
-      if record.holdsFailback { writer.writeBlock(BlockType.held.rawValue) { _ in } }
+      writer.writeEmptyBlock(.held, of: record)
       if record.unrouted > 0 { writer.writeBlock(BlockType.unrouted.rawValue) { $0.write(record.unrouted) } }
-      if record.awaitsOperator { writer.writeBlock(BlockType.manual.rawValue) { _ in } }
-      if record.namesLastMaster { writer.writeBlock(BlockType.lastMaster.rawValue) { _ in } }
-      if record.isAnycast { writer.writeBlock(BlockType.anycast.rawValue) { _ in } }
+      writer.writeEmptyBlock(.manual, of: record)
+      writer.writeEmptyBlock(.lastMaster, of: record)
+      writer.writeEmptyBlock(.anycast, of: record)
       if let displaced = record.displaced {
         writer.writeBlock(BlockType.displaced.rawValue) { writer in
           writer.write(displaced.node.rawValue)
           writer.write(UInt8(displaced.isBarred ? 1 : 0))
         }
       }
-      if record.awaitsReturn { writer.writeBlock(BlockType.awaitsReturn.rawValue) { _ in } }
-      if record.awaitsCloud { writer.writeBlock(BlockType.awaitsCloud.rawValue) { _ in } }
+      writer.writeEmptyBlock(.awaitsReturn, of: record)
+      writer.writeEmptyBlock(.awaitsCloud, of: record)
       if let round = record.recheck { writer.writeBlock(BlockType.recheck.rawValue) { $0.write(round) } }
       if let round = record.rechecked { writer.writeBlock(BlockType.rechecked.rawValue) { $0.write(round) } }
       if let manual = record.handoverOnly { writer.writeBlock(BlockType.manualLists.rawValue) { $0.write(manual) } }
@@ -71,15 +71,20 @@ extension ByteWriter {
     }
   }
 
+  /// Writes an empty block if the record has it.
+  mutating func writeEmptyBlock(_ type: BlockType, of record: GroupRecord) {
+    if record.emptyBlocks & type.bit != 0 { writeBlock(type.rawValue) { _ in } }
+  }
+
   private mutating func writeHealth(of record: GroupRecord) {
-    if record.isRestarting { writeBlock(BlockType.restarting.rawValue) { _ in } }
+    writeEmptyBlock(.restarting, of: record)
     if let keeping = record.keeping {
       writeBlock(BlockType.keeping.rawValue) { writer in
         writer.write(keeping.lastTerm)
         writer.write(UInt8(keeping.isEntitled ? 1 : 0))
       }
     }
-    if record.isFull { writeBlock(BlockType.full.rawValue) { _ in } }
+    writeEmptyBlock(.full, of: record)
     let doubts: UInt8 = (record.excusesStall ? 1 : 0) | (record.awaitsHook ? 2 : 0)
     if doubts != 0 { writeBlock(BlockType.doubts.rawValue) { $0.write(doubts) } }
     if record.dampedSeconds > 0 { writeBlock(BlockType.damped.rawValue) { $0.write(record.dampedSeconds) } }
@@ -158,8 +163,8 @@ extension ByteReader {
     while !isAtEnd {
       guard var block = readBlock() else { return nil }
       guard let type = BlockType(rawValue: block.type) else { continue }
-      guard typesRead & 1 << type.rawValue == 0, block.value.readValue(type, into: &record) else { return nil }
-      typesRead |= 1 << type.rawValue
+      guard typesRead & type.bit == 0, block.value.readValue(type, into: &record) else { return nil }
+      typesRead |= type.bit
     }
     return record
   }
@@ -168,7 +173,6 @@ extension ByteReader {
   private mutating func readValue(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
     case .group: return false
-    case .arbiter, .host, .outage, .uncertain, .link, .standing, .replacement: break
     case .failedHooks:
       guard let bits = read(UInt16.self) else { return false }
       record.failedHooks = HookSet(bits: bits)
@@ -211,35 +215,29 @@ extension ByteReader {
     case .digest:
       guard let digest = read(UInt64.self) else { return false }
       record.addressDigest = digest
-    case .anycast: record.isAnycast = true
-    case .held: record.holdsFailback = true
     case .unrouted: return readUnrouted(into: &record)
     case .sessions: return readSessions(into: &record)
-    case .manual: record.awaitsOperator = true
     case .manualLists: return readHandoverOnly(into: &record)
-    case .lastMaster: record.namesLastMaster = true
     case .displaced:
       guard let node = read(UInt32.self), let flags = read(UInt8.self) else { return false }
       record.displaced = Displacement(node: WireID(rawValue: node), isBarred: flags & 1 != 0)
     case .role:
       record.role = readRole()
       return record.role != nil
-    case .awaitsReturn: record.awaitsReturn = true
-    case .awaitsCloud: record.awaitsCloud = true
-    case .recheck, .rechecked, .restarting, .keeping, .damped, .doubts, .full: return readHealth(type, into: &record)
-    case .resumes, .lasting, .servesOn, .fenced, .reception, .hookless: return readIncumbency(type, into: &record)
+    case .recheck, .rechecked, .keeping, .damped, .doubts: return readHealth(type, into: &record)
+    case .resumes, .lasting, .servesOn, .reception, .hookless: return readIncumbency(type, into: &record)
+    // What is left is an empty block, or one that belongs outside a group and is skipped.
+    default: record.emptyBlocks |= type.bit
     }
     return true
   }
 
   private mutating func readHealth(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
-    case .full: record.isFull = true
     case .doubts:
       guard let flags = read(UInt8.self) else { return false }
       record.excusesStall = flags & 1 != 0
       record.awaitsHook = flags & 2 != 0
-    case .restarting: record.isRestarting = true
     case .keeping:
       guard let term = read(UInt64.self), let flags = read(UInt8.self) else { return false }
       record.keeping = KeepingRecord(lastTerm: term, isEntitled: flags & 1 != 0)

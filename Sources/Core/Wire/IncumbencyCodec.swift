@@ -9,7 +9,7 @@ extension ByteWriter {
     if let service = record.servesOn {
       writeBlock(BlockType.servesOn.rawValue) { $0.write(UInt8(service.hadTraffic ? 1 : 0)) }
     }
-    if record.isFenced { writeBlock(BlockType.fenced.rawValue) { _ in } }
+    writeEmptyBlock(.fenced, of: record)
     if let reception = record.reception {
       let flags: UInt8 = (reception.hadTraffic ? 1 : 0) | (reception.isUnreached ? 2 : 0) | (reception.isDeaf ? 4 : 0)
       writeBlock(BlockType.reception.rawValue) { $0.write(contentsOf: [flags, reception.announcements]) }
@@ -22,7 +22,6 @@ extension ByteReader {
   /// Returns whether the block is well-formed.
   mutating func readIncumbency(_ type: BlockType, into record: inout GroupRecord) -> Bool {
     switch type {
-    case .fenced: record.isFenced = true
     case .servesOn:
       guard let flags = read(UInt8.self) else { return false }
       record.servesOn = UnbrokenService(hadTraffic: flags & 1 != 0)

@@ -1,8 +1,7 @@
 // The blocks of heartbeats, as Docs/Reference/WireFormat.md lists them.
 
+import Heartbeats
 import Testing
-
-@testable import Wire
 
 @Suite("Documents: blocks of heartbeats")
 struct BlockTableTests {

@@ -52,7 +52,7 @@ extension GroupRecord {
 
   /// The bytes that the record takes in a heartbeat.
   package var encodedSize: Int {
-    var size = Self.leastSize
+    var size: Int = Self.leastSize + Self.blockSize * emptyBlocks.nonzeroBitCount
     if masterSince != nil { size += Self.blockSize + 8 }
     if hookEndedAt != nil { size += Self.blockSize + 8 }
     if handover != .none { size += Self.blockSize + 6 }
@@ -67,30 +67,21 @@ extension GroupRecord {
     if !addresses.isEmpty { size += Self.blockSize + addresses.encodedSize }
     if !leaving.isEmpty { size += Self.blockSize + leaving.encodedSize }
     if addressDigest != nil { size += Self.blockSize + 8 }
-    if holdsFailback { size += Self.blockSize }
     if unrouted > 0 { size += Self.blockSize + 2 }
     if bgpSessions != nil { size += Self.blockSize + 3 }
-    if awaitsOperator { size += Self.blockSize }
-    if isAnycast { size += Self.blockSize }
     if displaced != nil { size += Self.blockSize + 5 }
-    if awaitsCloud { size += Self.blockSize }
-    if awaitsReturn { size += Self.blockSize }
     if resumes != nil { size += Self.blockSize + 8 }
     if lastingSince != nil { size += Self.blockSize + 8 }
     if servesOn != nil { size += Self.blockSize + 1 }
     if reception != nil { size += Self.blockSize + 2 }
     if hooklessTerm != nil { size += Self.blockSize + 8 }
-    if isFenced { size += Self.blockSize }
     if recheck != nil { size += Self.blockSize + 4 }
     if rechecked != nil { size += Self.blockSize + 4 }
-    if isFull { size += Self.blockSize }
     if excusesStall || awaitsHook { size += Self.blockSize + 1 }
-    if isRestarting { size += Self.blockSize }
     if keeping != nil { size += Self.blockSize + 9 }
     if dampedSeconds > 0 { size += Self.blockSize + 2 }
     if role != nil { size += Self.blockSize + RoleRecord.size }
     if let handoverOnly { size += Self.blockSize + handoverOnly.encodedSize }
-    if namesLastMaster { size += Self.blockSize }
     return size
   }
 

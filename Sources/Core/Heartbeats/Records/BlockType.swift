@@ -1,5 +1,5 @@
 /// The types of blocks; Docs/Reference/WireFormat.md lists them. A number is never used again for something else.
-enum BlockType: UInt8, CaseIterable {
+package enum BlockType: UInt8, CaseIterable, Sendable {
   /// The sender's report on one group. A heartbeat has one for each group that it covers. All other blocks except
   /// `arbiter` and `host` are nested in one.
   case group = 1
@@ -95,4 +95,7 @@ enum BlockType: UInt8, CaseIterable {
   case standing = 63
   /// The sender has replaced the receiver's file. In a heartbeat.
   case replacement = 64
+
+  /// Stands for the type in a set of types.
+  package var bit: UInt128 { 1 << rawValue }
 }
