@@ -16,8 +16,8 @@ extension ConnectionNotice {
     case .removeAddresses(_, _, let addresses): self = .removing(addresses)
     case .holdClients(let addresses, let time): self = .holdingClients(addresses, time != nil)
     case .keepSockets(let group, let isOn): self = .keepingSockets(group: group, isOn)
-    case .journal(.masterSeen(let group, _, _)): self = .masterSeen(group: group)
-    case .journal(.rivalSeen(let group, _)): self = .rivalSeen(group: group)
+    case .journal(.group(let group, .masterSeen)): self = .masterSeen(group: group)
+    case .journal(.group(let group, .rivalSeen)): self = .rivalSeen(group: group)
     default: return nil
     }
   }

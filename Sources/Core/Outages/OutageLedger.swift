@@ -155,25 +155,26 @@ package struct OutageLedger {
     // A service that fails here is no outage then.
     func health(_ group: String) -> GroupHealth? { isServedElsewhere(group) ? nil : local(group) }
     switch event {
-    case .transition(let group, from: .master, _, _, _) where isServedElsewhere(group):
+    case .group(let group, .transition(from: .master, _, _, _)) where isServedElsewhere(group):
       found += uncertainties.note(nil, of: group, at: now)
       end(group, at: now)
       standings[group] = Standing(holder: .nobody)
-    case .transition(let group, _, to: .master, let term, let reason):
+    case .group(let group, .transition(_, to: .master, let term, let reason)):
       if isUnreached(group) { doubted[group] = [] }
       take(group, term: term, because: reason, at: now)
       review(group, health, at: now)
-    case .transition(let group, from: .master, _, _, let reason): release(group, because: reason, at: now)
-    case .probeChanged(let group, _, _, _, _), .probeSeen(let group, _, _, _), .kept(let group, _):
+    case .group(let group, .transition(from: .master, _, _, let reason)): release(group, because: reason, at: now)
+    case .group(let group, .probeChanged), .group(let group, .probeSeen),
+      .group(let group, .kept):
       review(group, health, at: now)
-    case .serviceFull(let group, let probe, let isFull):
+    case .group(let group, .serviceFull(let probe, let isFull)):
       if isFull { symptoms.full[group, default: []].insert(probe) } else { symptoms.full[group]?.remove(probe) }
       review(group, health, at: now)
     case .reconfigured:
       for group in standings.keys where isFailing(group) || isUncertain(group) || unrouted.contains(group) {
         review(group, health, at: now)
       }
-    case .masterSeen(let group, let master, _):
+    case .group(let group, .masterSeen(let master, _)):
       if case .released(let time)? = standings[group]?.holder, let since = heardSince[master], since <= time {
         end(group, at: now)
       }
@@ -182,18 +183,18 @@ package struct OutageLedger {
         standing.witnessed = (outage.since, now, outage.cause)
       }
       standings[group] = standing
-    case .rideThrough(let group, _, .cutOff):
+    case .group(let group, .rideThrough(_, .cutOff)):
       doubted[group] = nil
       standings[group]?.outage = nil
       standings[group]?.wasCutOff = true
-    case .rivalSeen(let group, _) where standings[group]?.hasLapsed == true:
+    case .group(let group, .rivalSeen) where standings[group]?.hasLapsed == true:
       // A stand-in served while this node received nothing, and reports the outage that clients saw.
       doubted[group]?.removeAll()
-    case .heartbeatsBlocked(let group, let master): standings[group] = Standing(holder: .node(master))
-    case .unknownHolder(let group, let mac): standings[group] = Standing(holder: .node(mac.description))
-    case .vacant(let group, let span):
+    case .group(let group, .heartbeatsBlocked(let master)): standings[group] = Standing(holder: .node(master))
+    case .group(let group, .unknownHolder(let mac)): standings[group] = Standing(holder: .node(mac.description))
+    case .group(let group, .vacant(let span)):
       standings[group, default: Standing()].begin(at: now - span, Self.vacancy)
-    case .vipUnanswered(let group, let master, let span):
+    case .group(let group, .vipUnanswered(let master, let span)):
       let cause = OutageCause(.unknown, "\(master) stopped answering pings")
       standings[group, default: Standing()].begin(at: now - span, cause)
     case .peerAlive(let peer): heardSince[peer] = now

@@ -64,7 +64,7 @@ package final class JournalService: Sendable {
     let time = Timestamp.now
     eventLoop.execute { [self] in
       noteClock()
-      for case .probeChanged(let group, let probe, of: nil, _, _) in events {
+      for case .group(let group, .probeChanged(let probe, of: nil, _, _)) in events {
         state.value.probeChanges[ProbeName(group: group, probe: probe)] = time
       }
       state.value.tally.note(events)

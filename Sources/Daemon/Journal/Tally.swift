@@ -32,11 +32,11 @@ package struct Tally {
 
   /// Counts what happened to the node.
   mutating func note(_ events: [Event]) {
-    for case .transition(let group, _, let state, _, let reason) in events {
+    for case .group(let group, .transition(_, let state, _, let reason)) in events {
       let change = Change(group: group, state: state, reason: Reason.summary(code: reason.code) ?? "\(reason.code)")
       transitions[change, default: 0] += 1
     }
-    for case .rideThrough(let group, _, let step) in events {
+    for case .group(let group, .rideThrough(_, let step)) in events {
       switch step {
       case .returned(after: .some): rideThroughs[group, default: Outcomes()].returned += 1
       case .cutOff: rideThroughs[group, default: Outcomes()].cutOff += 1

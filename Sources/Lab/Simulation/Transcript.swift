@@ -99,27 +99,8 @@ private struct Course {
 /// The wording of an agent's events.
 package func text(of event: Event) -> String {
   switch event {
-  case .transition(let group, let from, let to, let term, let reason):
-    "\(group) \(from) → \(to), term \(term): \(reason)"
-  case .handoverBegan(let group, let to, let cause): "\(group): offered to \(to): \(cause)"
-  case .handoverFailed(let group, let to, let cause): "\(group): the handover to \(to) failed: \(cause)"
-  case .kept(let group, let ineligibility): "\(group): stays here though \(ineligibility)"
-  case .masterSeen(let group, let node, let term): "\(group): \(node) is master, term \(term)"
-  case .movePending(let group, let move):
-    "\(group): " + (move.map { "the move to \($0.node) waits: \($0.cause)" } ?? "no move waits")
-  case .primary(let group, let news): "\(group): database: \(news)"
-  case .vacant(let group, _): "\(group): no node holds it"
-  case .rivalSeen(let group, let node): "\(group): \(node) is master too"
-  case .heartbeatsBlocked(let group, let node): "\(group): \(node) is not heard, and answers pings"
-  case .unknownHolder(let group, let mac): "\(group): the unknown host \(mac) answers pings"
-  case .vipUnanswered(let group, let node, _): "\(group): \(node) answers pings no more"
-  case .termRefused(let group, let node, let term): "\(group): refuses term \(term) of \(node)"
-  case .addressRepaired(let group, let address): "\(group): puts \(address) back"
-  case .addressClaimed(let group, let claim, _): "\(group): \(claim.owner) has \(claim.address), too"
-  case .addressFault(let group, let address, let bar):
-    "\(group): \(address) \(bar.map(String.init(describing:)) ?? "can be here again")"
-  case .addressesFailed(let group, let cause): "\(group): \(cause)"
-  case .promotionRefused(let group, let cause): "\(group): before-promote refused: \(cause)"
+  case .group(let group, let event):
+    if case .transition = event { "\(group) \(text(of: event))" } else { "\(group): \(text(of: event))" }
   case .peerAlive(let node): "hears \(node)"
   case .peerRestarted(let node): "the agent on \(node) restarted"
   case .peerDead(let node, let silence, let challenges):
@@ -130,32 +111,57 @@ package func text(of event: Event) -> String {
   case .leaseLost(.expired): "the lease had run out"
   case .leaseLost(.quorumExpired): "the quorum lease had run out"
   case .leaseLost(.refused(let cause)): "the kernel refuses the lease: \(cause)"
-  case .probeChanged(let group, let probe, let node, let isPassing, let detail):
-    "\(group): probe \(probe)\(node.map { " of \($0)" } ?? "") \(isPassing ? "passes" : "fails"): \(detail)"
-  case .probeWeighs(let group, let probe, let weight): "\(group): probe \(probe) adds \(weight)"
-  case .probeSeen(let group, let probe, let node, let verdict):
-    "\(group): \(node) finds of probe \(probe) here: \(verdict)"
-  case .serviceFull(let group, let probe, let isFull): "\(group): probe \(probe) is \(isFull ? "" : "no longer ")full"
-  case .failureFollows(let group, let probe, let masters, let wait):
-    "\(group): probe \(probe) has failed on \(masters) masters, so the move waits for \(wait.spelled)"
   case .linkChanged(let interface, let isUp, _): "link \(interface) is \(isUp ? "up" : "down")"
   case .maintenance(let on): "maintenance \(on ? "begins" : "ends")"
   case .late(let span): "was \(span.readable) late"
   case .stoodStill(let span, let node): "stood still for \(span.readable), as \(node)'s clock shows"
   case .timeoutChanged(let timeout): "has a timeout of \(timeout.length.readable)"
-  case .damped(let group, let times, let time): "\(group): lost \(times) times, so failback waits for \(time.spelled)"
   case .reconfigured: "the configuration changed"
   case .configurationsDisagree(let disagreement, let node):
     "\(disagreement.group): \(node) has \(disagreement.addresses) in another group"
-  case .addressesDropped(let group, let missing, let node): "\(group): \(node) lacks \(missing)"
   case .arbiterDisputed(let dispute): dispute?.description ?? "the arbiter counts again"
-  case .drainBegan(let group, _, let limit): "\(group): drains for at most \(limit.readable)"
-  case .drainEnded(let group, let end, let finished, let left, _):
-    "\(group): the drain ends, \(finished) finished and \(left) left: \(end)"
-  case .rideThrough(let group, let node, let step): "\(group): ride-through for \(node): \(text(of: step))"
-  case .drainSkipped(let group, let cause): "\(group): does not drain: \(cause)"
-  case .forwardingFailed(let group, let cause): "\(group): cannot forward: \(cause)"
   case .defect(let text): "defect: \(text)"
+  }
+}
+
+private func text(of event: GroupEvent) -> String {
+  switch event {
+  case .transition(let from, let to, let term, let reason): "\(from) → \(to), term \(term): \(reason)"
+  case .handoverBegan(let to, let cause): "offered to \(to): \(cause)"
+  case .handoverFailed(let to, let cause): "the handover to \(to) failed: \(cause)"
+  case .kept(let ineligibility): "stays here though \(ineligibility)"
+  case .masterSeen(let node, let term): "\(node) is master, term \(term)"
+  case .movePending(let move):
+    move.map { "the move to \($0.node) waits: \($0.cause)" } ?? "no move waits"
+  case .primary(let news): "database: \(news)"
+  case .vacant: "no node holds it"
+  case .rivalSeen(let node): "\(node) is master too"
+  case .heartbeatsBlocked(let node): "\(node) is not heard, and answers pings"
+  case .unknownHolder(let mac): "the unknown host \(mac) answers pings"
+  case .vipUnanswered(let node, _): "\(node) answers pings no more"
+  case .termRefused(let node, let term): "refuses term \(term) of \(node)"
+  case .addressRepaired(let address): "puts \(address) back"
+  case .addressClaimed(let claim, _): "\(claim.owner) has \(claim.address), too"
+  case .addressFault(let address, let bar):
+    "\(address) \(bar.map(String.init(describing:)) ?? "can be here again")"
+  case .addressesFailed(let cause): cause
+  case .promotionRefused(let cause): "before-promote refused: \(cause)"
+  case .probeChanged(let probe, let node, let isPassing, let detail):
+    "probe \(probe)\(node.map { " of \($0)" } ?? "") \(isPassing ? "passes" : "fails"): \(detail)"
+  case .probeWeighs(let probe, let weight): "probe \(probe) adds \(weight)"
+  case .probeSeen(let probe, let node, let verdict):
+    "\(node) finds of probe \(probe) here: \(verdict)"
+  case .serviceFull(let probe, let isFull): "probe \(probe) is \(isFull ? "" : "no longer ")full"
+  case .failureFollows(let probe, let masters, let wait):
+    "probe \(probe) has failed on \(masters) masters, so the move waits for \(wait.spelled)"
+  case .damped(let times, let time): "lost \(times) times, so failback waits for \(time.spelled)"
+  case .addressesDropped(let missing, let node): "\(node) lacks \(missing)"
+  case .drainBegan(_, let limit): "drains for at most \(limit.readable)"
+  case .drainEnded(let end, let finished, let left, _):
+    "the drain ends, \(finished) finished and \(left) left: \(end)"
+  case .rideThrough(let node, let step): "ride-through for \(node): \(text(of: step))"
+  case .drainSkipped(let cause): "does not drain: \(cause)"
+  case .forwardingFailed(let cause): "cannot forward: \(cause)"
   }
 }
 

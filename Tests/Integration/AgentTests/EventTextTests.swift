@@ -14,17 +14,17 @@ import Testing
     let disagreement = Disagreement(group: "web", node: 1, address: address)
     let missing = MissingAddresses(named: AddressSpans(of: [address]))
     let cases: [(Event, String)] = [
-      (.addressRepaired(group: "web", vip), "another program removed 10.0.0.5/24"),
-      (.addressFault(group: "web", vip, .port(of: "br-ex")), "is a port of br-ex"),
+      (.group("web", .addressRepaired(vip)), "another program removed 10.0.0.5/24"),
+      (.group("web", .addressFault(vip, .port(of: "br-ex"))), "is a port of br-ex"),
       (.configurationsDisagree(disagreement, node: "b"), "b has 10.0.0.5 in a differently named group"),
-      (.addressesDropped(group: "web", missing, node: "b"), "VIPs are lost in the move to b"),
-      (.heartbeatsBlocked(group: "web", node: "b"), "heartbeats from b are blocked"),
-      (.drainSkipped(group: "web", cause: "anti-spoofing"), "connections are reset: anti-spoofing"),
+      (.group("web", .addressesDropped(missing, node: "b")), "VIPs are lost in the move to b"),
+      (.group("web", .heartbeatsBlocked(node: "b")), "heartbeats from b are blocked"),
+      (.group("web", .drainSkipped(cause: "anti-spoofing")), "connections are reset: anti-spoofing"),
       (.peerObituary(node: "b"), "the guardian on b reports that its agent died or hung"),
-      (.probeWeighs(group: "web", probe: "p", weight: -150), "web: probe p adds -150 to the priority"),
-      (.probeSeen(group: "web", probe: "p", by: "b", verdict: .timeout), "p of this node, run from b, fails: timeout"),
+      (.group("web", .probeWeighs(probe: "p", weight: -150)), "web: probe p adds -150 to the priority"),
+      (.group("web", .probeSeen(probe: "p", by: "b", verdict: .timeout)), "p of this node, run from b, fails: timeout"),
       (
-        .probeChanged(group: "web", probe: "p", of: "b", isPassing: false, detail: "timeout"),
+        .group("web", .probeChanged(probe: "p", of: "b", isPassing: false, detail: "timeout")),
         "p of b, run from this node, fails: timeout"
       ),
     ]

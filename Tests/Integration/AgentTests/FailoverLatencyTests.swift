@@ -14,7 +14,7 @@ struct ArrivalsTests {
   private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
 
   private func becoming(_ state: GroupState, _ reason: Reason) -> Event {
-    .transition(group: "web", from: .backup, to: state, term: 1, reason: reason)
+    .group("web", .transition(from: .backup, to: state, term: 1, reason: reason))
   }
 
   @Test func `a failover lasts from the last word of the dead to the first announcement`() {
@@ -30,11 +30,15 @@ struct ArrivalsTests {
     var arrivals = FailoverLatency()
     let ends: [RideThroughStep] = [.returned(after: .seconds(1)), .final(.timeout)]
     for end in ends {
-      arrivals.note(.rideThrough(group: "web", node: "beta", .began(.seconds(3))), at: at(190), lastHeard: { _ in nil })
+      arrivals.note(
+        .group("web", .rideThrough(node: "beta", .began(.seconds(3)))),
+        at: at(190),
+        lastHeard: { _ in nil }
+      )
       arrivals.note(becoming(.master, .masterDied(node: "beta")), at: at(190), lastHeard: { _ in at(0) })
       arrivals.noteAnnouncement(of: web, at: at(200))
       #expect(arrivals.failovers.count == 0)
-      arrivals.note(.rideThrough(group: "web", node: "beta", end), at: at(3190), lastHeard: { _ in nil })
+      arrivals.note(.group("web", .rideThrough(node: "beta", end)), at: at(3190), lastHeard: { _ in nil })
     }
     #expect(arrivals.failovers.count == 1 && arrivals.failovers.sum == .milliseconds(200))
   }

@@ -98,7 +98,7 @@ struct FlightRecorderTests {
     let flight = try recorded.captured()
     var states: [GroupState] = []
     let isSame = try flight.replay { _, effects in
-      for case .journal(.transition(_, _, let state, _, _)) in effects { states.append(state) }
+      for case .journal(.group(_, .transition(_, let state, _, _))) in effects { states.append(state) }
     }
     #expect(isSame == true && states == [.backup, .master], "\(states)")
   }

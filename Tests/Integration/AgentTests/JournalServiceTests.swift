@@ -35,8 +35,8 @@ struct JournalServiceTests {
   }
 
   @Test func `when a verdict on the service here changed is remembered`() {
-    stage.journal.note(.probeChanged(group: "web", probe: "http", of: nil, isPassing: true, detail: "passed"))
-    stage.journal.note(.probeChanged(group: "web", probe: "dns", of: "beta", isPassing: true, detail: "passed"))
+    stage.journal.note(.group("web", .probeChanged(probe: "http", of: nil, isPassing: true, detail: "passed")))
+    stage.journal.note(.group("web", .probeChanged(probe: "dns", of: "beta", isPassing: true, detail: "passed")))
     stage.loop.run()
     #expect(stage.journal.probeChanges.keys.map { $0 } == [ProbeName(group: "web", probe: "http")])
   }

@@ -50,8 +50,8 @@ struct JournalTests {
     var journal = RecentEvents()
     let reason = Reason.masterDead(node: "alpha", silence: .milliseconds(186), challenges: 28)
     _ = journal.note([.peerDead(node: "alpha", silence: .milliseconds(186), challenges: 28)], at: time)
-    _ = journal.note([.transition(group: "web", from: .backup, to: .master, term: 2, reason: reason)], at: time)
-    _ = journal.note([.transition(group: "mail", from: .backup, to: .master, term: 9, reason: reason)], at: time)
+    _ = journal.note([.group("web", .transition(from: .backup, to: .master, term: 2, reason: reason))], at: time)
+    _ = journal.note([.group("mail", .transition(from: .backup, to: .master, term: 9, reason: reason))], at: time)
     #expect(
       journal.history(of: "web", limit: 10).map(\.message) == [
         "alpha is dead: silent for 186 ms, 28 liveness checks unanswered",
@@ -64,7 +64,7 @@ struct JournalTests {
     var journal = RecentEvents()
     let reason = Reason.masterDead(node: "alpha", silence: .milliseconds(186), challenges: 28)
     let changes: [Event] = (1...20).map { number in
-      .transition(group: "web\(number)", from: .backup, to: .master, term: UInt64(number), reason: reason)
+      .group("web\(number)", .transition(from: .backup, to: .master, term: UInt64(number), reason: reason))
     }
     let records = journal.note(changes + [.reconfigured], at: time)
     #expect(records.map(\.kind) == ["transition", "configuration"])
@@ -78,42 +78,42 @@ struct JournalTests {
   @Test func `many addresses that are put back are one record, of one group or of many`() {
     var journal = RecentEvents()
     let lost = (1...20).map { VirtualAddress(address: IPAddress(v4: $0), prefixLength: 32, interface: "eth0") }
-    let one = journal.note(lost.map { .addressRepaired(group: "web", $0) }, at: time)
+    let one = journal.note(lost.map { .group("web", .addressRepaired($0)) }, at: time)
     #expect(one.map(\.message) == ["web: another program removed 20 addresses; restored"])
     #expect(one.first?.group == "web" && one.first?.fields == ["addresses": "20"])
-    let many = journal.note(lost.map { .addressRepaired(group: "web\($0.address.number % 10)", $0) }, at: time)
+    let many = journal.note(lost.map { .group("web\($0.address.number % 10)", .addressRepaired($0)) }, at: time)
     #expect(many.map(\.message) == ["10 groups: another program removed addresses; restored"])
     #expect(many.first?.fields == ["addresses": "20", "groups": "10"])
   }
 
   @Test func `a few groups are named one by one`() {
     var journal = RecentEvents()
-    let changes: [Event] = (1...3).map { .rivalSeen(group: "web\($0)", node: "beta") }
+    let changes: [Event] = (1...3).map { .group("web\($0)", .rivalSeen(node: "beta")) }
     #expect(journal.note(changes, at: time).map(\.group) == ["web1", "web2", "web3"])
   }
 
   /// Every kind of event, so that a new one without a wording or with a wrong group is noticed.
   private static let events: [(Event, level: EventRecord.Level, group: String?, kind: EventKind)] = [
-    (.transition(group: "g", from: .backup, to: .fault, term: 1, reason: .listened), .warning, "g", "transition"),
-    (.transition(group: "g", from: .backup, to: .master, term: 1, reason: .listened), .notice, "g", "transition"),
-    (.handoverBegan(group: "g", to: "b", cause: .shutdown), .info, "g", "handover"),
-    (.handoverFailed(group: "g", to: "b", cause: "c"), .warning, "g", "handover"),
-    (.masterSeen(group: "g", node: "b", term: 2), .info, "g", "master"),
-    (.rivalSeen(group: "g", node: "b"), .warning, "g", "master"),
-    (.addressesFailed(group: "g", "add 10.0.0.5/24 on eth0: EPERM"), .error, "g", "addresses"),
+    (.group("g", .transition(from: .backup, to: .fault, term: 1, reason: .listened)), .warning, "g", "transition"),
+    (.group("g", .transition(from: .backup, to: .master, term: 1, reason: .listened)), .notice, "g", "transition"),
+    (.group("g", .handoverBegan(to: "b", cause: .shutdown)), .info, "g", "handover"),
+    (.group("g", .handoverFailed(to: "b", cause: "c")), .warning, "g", "handover"),
+    (.group("g", .masterSeen(node: "b", term: 2)), .info, "g", "master"),
+    (.group("g", .rivalSeen(node: "b")), .warning, "g", "master"),
+    (.group("g", .addressesFailed("add 10.0.0.5/24 on eth0: EPERM")), .error, "g", "addresses"),
     (.peerAlive(node: "b"), .info, nil, "peer"),
     (.peerRestarted(node: "b"), .warning, nil, "peer"),
     (.peerDead(node: "b", silence: .seconds(1), challenges: 5), .warning, nil, "peer"),
     (.peerLeft(node: "b"), .info, nil, "peer"),
-    (.probeChanged(group: "g", probe: "p", of: nil, isPassing: false, detail: "timeout"), .warning, "g", "probe"),
-    (.probeChanged(group: "g", probe: "p", of: "b", isPassing: true, detail: "passed"), .info, "g", "probe"),
-    (.probeSeen(group: "g", probe: "p", by: "b", verdict: .timeout), .warning, "g", "probe"),
-    (.probeSeen(group: "g", probe: "p", by: "b", verdict: .passed), .info, "g", "probe"),
-    (.probeWeighs(group: "g", probe: "p", weight: -20), .info, "g", "probe"),
+    (.group("g", .probeChanged(probe: "p", of: nil, isPassing: false, detail: "timeout")), .warning, "g", "probe"),
+    (.group("g", .probeChanged(probe: "p", of: "b", isPassing: true, detail: "passed")), .info, "g", "probe"),
+    (.group("g", .probeSeen(probe: "p", by: "b", verdict: .timeout)), .warning, "g", "probe"),
+    (.group("g", .probeSeen(probe: "p", by: "b", verdict: .passed)), .info, "g", "probe"),
+    (.group("g", .probeWeighs(probe: "p", weight: -20)), .info, "g", "probe"),
     (.linkChanged(interface: "eth0", isUp: false), .warning, nil, "link"),
     (.maintenance(on: true), .info, nil, "maintenance"),
     (.late(.milliseconds(300)), .warning, nil, "late"),
-    (.damped(group: "web", losses: 2, for: .seconds(5)), .warning, "web", "lapse"),
+    (.group("web", .damped(losses: 2, for: .seconds(5))), .warning, "web", "lapse"),
     (.reconfigured, .info, nil, "configuration"),
     (.defect("g does not settle"), .error, nil, "defect"),
   ]

@@ -42,8 +42,8 @@ struct RequestRouterTests {
 
   @Test func `why has the group's own events and a sentence`() throws {
     stage.connect()
-    stage.journal.note(.transition(group: "web", from: .initial, to: .backup, term: 1, reason: .listened))
-    stage.journal.note(.transition(group: "mail", from: .initial, to: .backup, term: 1, reason: .listened))
+    stage.journal.note(.group("web", .transition(from: .initial, to: .backup, term: 1, reason: .listened)))
+    stage.journal.note(.group("mail", .transition(from: .initial, to: .backup, term: 1, reason: .listened)))
     guard case .why(let report)? = stage.answer(.why(group: "web")) else {
       Issue.record("no answer")
       return
@@ -57,7 +57,7 @@ struct RequestRouterTests {
     stage.journal.configure(DriverStage.settings())
     let reason = Reason.masterDead(node: "beta", silence: .milliseconds(180), challenges: 9)
     for term in 1...20 as ClosedRange<UInt64> {
-      stage.journal.note(.transition(group: "web", from: .backup, to: .master, term: term, reason: reason))
+      stage.journal.note(.group("web", .transition(from: .backup, to: .master, term: term, reason: reason)))
     }
     let run = HookReport.Run(time: .now, succeeded: false, result: "status 1", tookMilliseconds: 4)
     stage.journal.note(.hookRan(group: "web", hook: "master", run))

@@ -24,7 +24,7 @@ extension BatonTests {
           #expect(status == 0, "\(output)")
           var handovers = 0
           let isSame = try read(output.trimmingNewline).replay { _, effects in
-            for case .journal(.transition(_, _, _, _, .handedOverTo)) in effects { handovers += 1 }
+            for case .journal(.group(_, .transition(_, _, _, .handedOverTo))) in effects { handovers += 1 }
           }
           #expect(isSame == true && handovers == (host == alpha ? 1 : 0), "\(host.name)")
         }

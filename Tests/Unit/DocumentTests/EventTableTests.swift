@@ -37,95 +37,90 @@ struct EventTableTests {
   }
 }
 
-private let firstEvent = Event.transition(group: "web", from: .backup, to: .master, term: 1, reason: .listened)
+private let firstEvent = Event.group("web", .transition(from: .backup, to: .master, term: 1, reason: .listened))
 
 private let virtual = VirtualAddress(address: .init(v4: 0xc000_020a), prefixLength: 24, interface: "eth0")
 
 /// Leads from the first event through one of each case, so that the compiler asks for a new one here.
 private func event(after event: Event) -> Event? {
   switch event {
-  case .transition: .handoverBegan(group: "web", to: "beta", cause: .shutdown)
-  case .handoverBegan: .handoverFailed(group: "web", to: "beta", cause: "refused")
-  case .handoverFailed: .drainBegan(group: "web", to: "beta", limit: .seconds(30))
-  case .drainBegan: .drainEnded(group: "web", .deadline, finished: 3, left: 1, after: .seconds(30))
-  case .drainEnded: .drainSkipped(group: "web", cause: "beta does not forward")
-  case .drainSkipped: .forwardingFailed(group: "web", cause: "the set is full")
-  case .forwardingFailed: .rideThrough(group: "web", node: "beta", .began(.seconds(3)))
-  case .rideThrough: .kept(group: "web", though: .maintenance)
-  case .kept: .movePending(group: "web", PendingMove(node: "beta", cause: .noMaster))
-  case .movePending: .masterSeen(group: "web", node: "beta", term: 1)
-  case .masterSeen: .vacant(group: "web", for: .seconds(1))
-  case .vacant: .rivalSeen(group: "web", node: "beta")
-  case .rivalSeen: .primary(group: "web", .superseded(by: "beta"))
-  case .primary(_, .superseded): .primary(group: "web", .conflict(["alpha", "beta"]))
-  case .primary(_, .conflict): .primary(group: "web", .promoted)
-  case .primary(_, .promoted): .primary(group: "web", .forced)
-  case .primary: .heartbeatsBlocked(group: "web", node: "beta")
-  case .heartbeatsBlocked: .unknownHolder(group: "web", .zero)
-  case .unknownHolder: .vipUnanswered(group: "web", node: "beta", for: .seconds(2))
-  case .vipUnanswered: .termRefused(group: "web", node: "beta", term: .max)
-  case .termRefused:
-    .addressRepaired(group: "web", virtual)
-  case .addressRepaired:
-    .addressClaimed(
-      group: "web",
-      AddressConflict(address: virtual.address, owner: "02:00:00:00:00:01"),
-      yields: true
-    )
-  case .addressClaimed: .promotionRefused(group: "web", cause: "status 1")
-  case .promotionRefused: .addressesFailed(group: "web", "add 192.0.2.10/24 on eth0: EPERM")
-  case .addressesFailed:
-    .addressFault(
-      group: "web",
-      virtual,
-      .ownAddress
-    )
-  case .addressFault: .peerAlive(node: "beta")
+  case .group(let name, let event): groupEvent(after: event).map { .group(name, $0) } ?? .peerAlive(node: "beta")
   case .peerAlive: .peerRestarted(node: "beta")
   case .peerRestarted: .peerDead(node: "beta", silence: .seconds(1), challenges: 5)
   case .peerDead: .nearMiss(node: "beta", CloseCall(silence: .milliseconds(175), detectionTime: .milliseconds(181)))
   case .nearMiss: .peerLeft(node: "beta")
   case .peerLeft: .peerObituary(node: "beta")
-  case .peerObituary: .probeChanged(group: "web", probe: "http", of: nil, isPassing: true, detail: "passed")
-  case .probeChanged: .probeWeighs(group: "web", probe: "load", weight: -10)
-  case .probeWeighs: .probeSeen(group: "web", probe: "http", by: "beta", verdict: .passed)
-  case .probeSeen: .serviceFull(group: "web", probe: "http", isFull: true)
-  case .serviceFull(_, _, isFull: true): .serviceFull(group: "web", probe: "http", isFull: false)
-  case .serviceFull: .failureFollows(group: "web", probe: "http", masters: 2, wait: .seconds(10))
-  case .failureFollows: .linkChanged(interface: "eth0", isUp: true)
+  case .peerObituary: .linkChanged(interface: "eth0", isUp: true)
   case .linkChanged: .maintenance(on: true)
   case .maintenance: .late(.seconds(1))
   case .late: .stoodStill(.seconds(1), seenBy: "beta")
   case .stoodStill: timeout(after: nil)
   case .timeoutChanged: .leaseLost(.expired)
-  case .leaseLost: .damped(group: "web", losses: 2, for: .seconds(1))
-  case .damped: .arbiterDisputed(ArbiterDispute(node: "beta", theirs: nil, own: StoreIdentity(cluster: 1, mark: 1)))
+  case .leaseLost: .arbiterDisputed(ArbiterDispute(node: "beta", theirs: nil, own: StoreIdentity(cluster: 1, mark: 1)))
   case .arbiterDisputed: .reconfigured
   case .reconfigured:
     .configurationsDisagree(Disagreement(group: "web", node: 1, address: IPAddress(v4: 0xc000_020a)), node: "beta")
-  case .configurationsDisagree:
-    .addressesDropped(group: "web", MissingAddresses(named: AddressSpans(of: [virtual.address])), node: "beta")
-  case .addressesDropped: .defect("web does not settle")
+  case .configurationsDisagree: .defect("web does not settle")
   case .defect: nil
+  }
+}
+
+private func groupEvent(after event: GroupEvent) -> GroupEvent? {
+  switch event {
+  case .transition: .handoverBegan(to: "beta", cause: .shutdown)
+  case .handoverBegan: .handoverFailed(to: "beta", cause: "refused")
+  case .handoverFailed: .drainBegan(to: "beta", limit: .seconds(30))
+  case .drainBegan: .drainEnded(.deadline, finished: 3, left: 1, after: .seconds(30))
+  case .drainEnded: .drainSkipped(cause: "beta does not forward")
+  case .drainSkipped: .forwardingFailed(cause: "the set is full")
+  case .forwardingFailed: .rideThrough(node: "beta", .began(.seconds(3)))
+  case .rideThrough: .kept(though: .maintenance)
+  case .kept: .movePending(PendingMove(node: "beta", cause: .noMaster))
+  case .movePending: .masterSeen(node: "beta", term: 1)
+  case .masterSeen: .vacant(for: .seconds(1))
+  case .vacant: .rivalSeen(node: "beta")
+  case .rivalSeen: .primary(.superseded(by: "beta"))
+  case .primary(.superseded): .primary(.conflict(["alpha", "beta"]))
+  case .primary(.conflict): .primary(.promoted)
+  case .primary(.promoted): .primary(.forced)
+  case .primary: .heartbeatsBlocked(node: "beta")
+  case .heartbeatsBlocked: .unknownHolder(.zero)
+  case .unknownHolder: .vipUnanswered(node: "beta", for: .seconds(2))
+  case .vipUnanswered: .termRefused(node: "beta", term: .max)
+  case .termRefused: .addressRepaired(virtual)
+  case .addressRepaired:
+    .addressClaimed(AddressConflict(address: virtual.address, owner: "02:00:00:00:00:01"), yields: true)
+  case .addressClaimed: .promotionRefused(cause: "status 1")
+  case .promotionRefused: .addressesFailed("add 192.0.2.10/24 on eth0: EPERM")
+  case .addressesFailed: .addressFault(virtual, .ownAddress)
+  case .addressFault: .probeChanged(probe: "http", of: nil, isPassing: true, detail: "passed")
+  case .probeChanged: .probeWeighs(probe: "load", weight: -10)
+  case .probeWeighs: .probeSeen(probe: "http", by: "beta", verdict: .passed)
+  case .probeSeen: .serviceFull(probe: "http", isFull: true)
+  case .serviceFull(_, isFull: true): .serviceFull(probe: "http", isFull: false)
+  case .serviceFull: .failureFollows(probe: "http", masters: 2, wait: .seconds(10))
+  case .failureFollows: .damped(losses: 2, for: .seconds(1))
+  case .damped: .addressesDropped(MissingAddresses(named: AddressSpans(of: [virtual.address])), node: "beta")
+  case .addressesDropped: nil
   }
 }
 
 /// Events whose level depends on what happened.
 private let otherLevels: [Event] = [
-  .transition(group: "web", from: .backup, to: .fault, term: 1, reason: .listened),
-  .probeChanged(group: "web", probe: "http", of: nil, isPassing: false, detail: "timeout"),
-  .probeSeen(group: "web", probe: "http", by: "beta", verdict: .timeout),
+  .group("web", .transition(from: .backup, to: .fault, term: 1, reason: .listened)),
+  .group("web", .probeChanged(probe: "http", of: nil, isPassing: false, detail: "timeout")),
+  .group("web", .probeSeen(probe: "http", by: "beta", verdict: .timeout)),
   .linkChanged(interface: "eth0", isUp: false),
-  .addressFault(group: "web", virtual, nil),
+  .group("web", .addressFault(virtual, nil)),
   .arbiterDisputed(nil),
-  .rideThrough(group: "web", node: "beta", .returned(after: .seconds(1))),
-  .rideThrough(group: "web", node: "beta", .returned(after: nil)),
-  .rideThrough(group: "web", node: "beta", .final(.timeout)),
-  .rideThrough(group: "web", node: "beta", .final(.barred)),
-  .rideThrough(group: "web", node: "beta", .cutOff(for: .seconds(1))),
+  .group("web", .rideThrough(node: "beta", .returned(after: .seconds(1)))),
+  .group("web", .rideThrough(node: "beta", .returned(after: nil))),
+  .group("web", .rideThrough(node: "beta", .final(.timeout))),
+  .group("web", .rideThrough(node: "beta", .final(.barred))),
+  .group("web", .rideThrough(node: "beta", .cutOff(for: .seconds(1)))),
   timeout(after: .lateness), timeout(after: .silence(node: "beta")),
-  .movePending(group: "web", nil),
-  .drainEnded(group: "web", .aborted("the lease is lost"), finished: 3, left: 1, after: .seconds(1)),
+  .group("web", .movePending(nil)),
+  .group("web", .drainEnded(.aborted("the lease is lost"), finished: 3, left: 1, after: .seconds(1))),
 ]
 
 private let hostEvents: [HostEvent] = [

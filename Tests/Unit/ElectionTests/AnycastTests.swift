@@ -46,7 +46,7 @@ extension SmallCluster {
   fileprivate var announcers: [Int] { hosts.indices.filter { status(of: $0)?.announced.isEmpty == false } }
 
   fileprivate var sawRival: Bool {
-    hosts.flatMap(\.events).contains { if case .rivalSeen = $0 { true } else { false } }
+    hosts.flatMap(\.events).contains { if case .group(_, .rivalSeen) = $0 { true } else { false } }
   }
 }
 
@@ -116,7 +116,7 @@ struct AnycastTests {
     for host in 0..<3 { cluster.probe(on: host, .refused) }
     #expect(cluster.announcers == [] && !cluster[2].group.isServedElsewhere)
     cluster.run(for: .milliseconds(2100))
-    #expect(cluster.masters == [] && cluster[0].events.contains(.vacant(group: "web", for: .seconds(1))))
+    #expect(cluster.masters == [] && cluster[0].events.contains(.group("web", .vacant(for: .seconds(1)))))
     cluster.probe(on: 1, .passed(.milliseconds(1)))
     #expect(cluster.announcers == [1] && cluster[1].group.reason == .noMaster)
   }
@@ -145,8 +145,8 @@ struct AnycastTests {
       cluster.run(for: .milliseconds(1200))
     }
     #expect(cluster.masters == [0] && cluster[0].steps == [])
-    #expect(cluster[0].events.count { if case .kept = $0 { true } else { false } } == 1)
-    #expect(!cluster.hosts.flatMap(\.events).contains { if case .vacant = $0 { true } else { false } })
+    #expect(cluster[0].events.count { if case .group(_, .kept) = $0 { true } else { false } } == 1)
+    #expect(!cluster.hosts.flatMap(\.events).contains { if case .group(_, .vacant) = $0 { true } else { false } })
   }
 
   @Test func `the last node stays in maintenance until another serves, but not when it stops`() throws {

@@ -67,7 +67,7 @@ extension SmallCluster {
   /// The beginnings and ends of the excuse in the first node's journal.
   fileprivate var excuseEvents: [Bool] {
     self[0].events.compactMap { event -> Bool? in
-      if case .serviceFull(_, _, let isFull) = event { isFull } else { nil }
+      if case .group(_, .serviceFull(_, let isFull)) = event { isFull } else { nil }
     }
   }
 }

@@ -19,7 +19,7 @@ extension SmallCluster {
   }
 
   fileprivate func steps(on host: Int) -> [RideThroughStep] {
-    self[host].events.compactMap { if case .rideThrough(_, _, let step) = $0 { step } else { nil } }
+    self[host].events.compactMap { if case .group(_, .rideThrough(_, let step)) = $0 { step } else { nil } }
   }
 }
 

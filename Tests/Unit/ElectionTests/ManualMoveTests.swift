@@ -131,8 +131,8 @@ struct ManualMoveTests {
     let move = PendingMove(node: "b", cause: .noMaster)
     #expect(cluster.masters == [] && cluster.pending(on: 1) == move)
     #expect(cluster.handover(on: 1) == .done(master: "b"))
-    let told: [Event] = cluster[1].events.filter { if case .movePending = $0 { true } else { false } }
-    #expect(told == [.movePending(group: "web", move), .movePending(group: "web", nil)])
+    let told: [Event] = cluster[1].events.filter { if case .group(_, .movePending) = $0 { true } else { false } }
+    #expect(told == [.group("web", .movePending(move)), .group("web", .movePending(nil))])
   }
 
   @Test func `hold up no other node`() throws {

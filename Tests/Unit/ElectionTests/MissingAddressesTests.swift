@@ -44,7 +44,7 @@ extension SmallCluster {
   fileprivate var losses: [[String]] {
     hosts.map { host in
       host.events.compactMap {
-        if case .addressesDropped(_, let missing, let node) = $0 { "\(node) \(missing)" } else { nil }
+        if case .group(_, .addressesDropped(let missing, let node)) = $0 { "\(node) \(missing)" } else { nil }
       }
     }
   }

@@ -103,7 +103,7 @@ extension SmallCluster {
     cluster.forgetEffects()
     cluster.cut(0, for: .seconds(8))
     let reasons = cluster[0].events.compactMap {
-      if case .transition(_, .master, _, _, let why) = $0 { why } else { nil }
+      if case .group(_, .transition(.master, _, _, let why)) = $0 { why } else { nil }
     }
     #expect(reasons == [.yieldedToOldMaster(node: Plan.names[1])])
   }

@@ -63,7 +63,7 @@ struct QuorumActivationTests {
     for _ in 0..<50 { node.hear([voter]) }
     let effects = isAlone ? node.run(for: .seconds(1)) : node.handle(.leaseLost(.quorumExpired))
     let reasons = effects.compactMap { effect -> Reason? in
-      if case .journal(.transition(_, .master, _, _, let reason)) = effect { reason } else { nil }
+      if case .journal(.group(_, .transition(.master, _, _, let reason))) = effect { reason } else { nil }
     }
     #expect(reasons == [.noMajority(missing: isAlone ? ["b", "c"] : [], of: 3)])
   }

@@ -130,7 +130,7 @@ private struct Peer {
       // The node says nothing before it has cleaned up.
       case .removeAddresses(let group, let operation, _):
         handle(.addressesChanged(group: group, operation: operation, failure: nil))
-      case .journal(.termRefused(_, _, let term)): refused.append(term)
+      case .journal(.group(_, .termRefused(_, let term))): refused.append(term)
       default: break
       }
     }

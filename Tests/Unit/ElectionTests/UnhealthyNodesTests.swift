@@ -94,7 +94,7 @@ import Testing
     cluster[0].isDown = false
     cluster.run(for: .seconds(2))
     cluster.probeFirstNodeRemotely(outcome, isDecisive: true)
-    #expect(cluster[1].events.count { if case .probeChanged = $0 { true } else { false } } == 1)
+    #expect(cluster[1].events.count { if case .group(_, .probeChanged) = $0 { true } else { false } } == 1)
   }
 }
 

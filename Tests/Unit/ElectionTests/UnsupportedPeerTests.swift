@@ -35,7 +35,7 @@ extension SmallCluster {
 extension SmallCluster.Host {
   /// The reasons of its transitions.
   fileprivate var reasons: [Reason] {
-    events.compactMap { if case .transition(_, _, _, _, let reason) = $0 { reason } else { nil } }
+    events.compactMap { if case .group(_, .transition(_, _, _, let reason)) = $0 { reason } else { nil } }
   }
 }
 

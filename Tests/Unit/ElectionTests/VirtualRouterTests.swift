@@ -357,7 +357,7 @@ struct VirtualRouterTests {
     let word = Advertisement(version: .v3, router: 51, priority: 200, interval: .seconds(1), addresses: addresses)
     let input: Input = .advertisement(group: Self.group, word, from: Self.other, to: IPAddress(v4: 0x0a00_0001))
     func sightings(_ effects: [Effect]) -> Int {
-      effects.count { if case .journal(.masterSeen) = $0 { true } else { false } }
+      effects.count { if case .journal(.group(_, .masterSeen)) = $0 { true } else { false } }
     }
     var node: LoneNode = started()
     _ = node.run(for: .seconds(1))

@@ -57,15 +57,15 @@ struct OutageLedgerTests {
         ledger.review("web", { _ in former }, at: now)
       }
       guard health.record(result, at: 0, now: .milliseconds(time)) != nil else { return }
-      note(.probeChanged(group: "web", probe: "app", of: nil, isPassing: outcome.isSuccess, detail: ""), at: time)
+      note(.group("web", .probeChanged(probe: "app", of: nil, isPassing: outcome.isSuccess, detail: "")), at: time)
     }
 
     mutating func take(_ reason: Reason = .noMaster, at time: Int64) {
-      note(.transition(group: "web", from: .backup, to: .master, term: 1, reason: reason), at: time)
+      note(.group("web", .transition(from: .backup, to: .master, term: 1, reason: reason)), at: time)
     }
 
     mutating func release(_ reason: Reason, at time: Int64) {
-      note(.transition(group: "web", from: .master, to: .backup, term: 2, reason: reason), at: time)
+      note(.group("web", .transition(from: .master, to: .backup, term: 2, reason: reason)), at: time)
     }
 
     mutating func link(silent span: ClosedRange<Int64>?, isCertain: Bool = true, at time: Int64) {
@@ -93,7 +93,7 @@ struct OutageLedgerTests {
       for time: Int64 in [1000, 2000, 3000] { attempt(.refused, at: time) }
     }
 
-    mutating func seeBeta(at time: Int64) { note(.masterSeen(group: "web", node: "beta", term: 2), at: time) }
+    mutating func seeBeta(at time: Int64) { note(.group("web", .masterSeen(node: "beta", term: 2)), at: time) }
   }
 
   @Test func `a move for a silent link counts from the first unanswered question`() {
@@ -122,7 +122,7 @@ struct OutageLedgerTests {
     stage.health.reconfigure([probe], peers: ["beta"])
     func hear(_ verdict: ProbeVerdict, at time: Int64) {
       _ = stage.health.hear(UInt64(verdict.rawValue), from: "beta")
-      stage.note(.probeSeen(group: "web", probe: "app", by: "beta", verdict: verdict), at: time)
+      stage.note(.group("web", .probeSeen(probe: "app", by: "beta", verdict: verdict)), at: time)
     }
     stage.take(at: 10)
     stage.failThrice()
@@ -159,9 +159,9 @@ struct OutageLedgerTests {
   @Test func `a full service is uncertain, also after a rename`() {
     var stage = Stage()
     stage.take(at: 10)
-    stage.note(.serviceFull(group: "web", probe: "app", isFull: true), at: 1000)
+    stage.note(.group("web", .serviceFull(probe: "app", isFull: true)), at: 1000)
     stage.ledger.introduce("shop", from: "web")
-    stage.note(.serviceFull(group: "shop", probe: "app", isFull: false), at: 5000)
+    stage.note(.group("shop", .serviceFull(probe: "app", isFull: false)), at: 5000)
     #expect(stage.found == [[1000, -1], [1000, 4000]])
   }
 
@@ -196,10 +196,10 @@ struct OutageLedgerTests {
     stage.seeBeta(at: 0)
     stage.note(.peerDead(node: "beta", silence: .milliseconds(200), challenges: 5), at: 1_200)
     stage.take(at: 1_200)
-    stage.note(.rideThrough(group: "web", node: "beta", .final(.timeout)), at: 4_200)
+    stage.note(.group("web", .rideThrough(node: "beta", .final(.timeout))), at: 4_200)
     stage.ledger.confirm { _ in true }
     #expect(stage.found.isEmpty)
-    if end == .cutOff { stage.note(.rideThrough(group: "web", node: "beta", .cutOff(for: .seconds(8))), at: 9_200) }
+    if end == .cutOff { stage.note(.group("web", .rideThrough(node: "beta", .cutOff(for: .seconds(8)))), at: 9_200) }
     if end == .frames { stage.ledger.confirm { _ in false } } else { stage.release(.yielded(node: "beta"), at: 9_200) }
     #expect(stage.found == (end == .cutOff ? [] : [[1_000, 200]]))
   }
@@ -211,7 +211,7 @@ struct OutageLedgerTests {
     stage.release(.late(.seconds(1)), at: 2_000)
     stage.isUnreached = true
     stage.take(at: 2_600)
-    if hasStandIn { stage.note(.rivalSeen(group: "web", node: "beta"), at: 3_000) }
+    if hasStandIn { stage.note(.group("web", .rivalSeen(node: "beta")), at: 3_000) }
     stage.ledger.confirm { _ in false }
     #expect(stage.found == (hasStandIn ? [] : [[2_000, 600]]))
   }
@@ -238,7 +238,7 @@ struct OutageLedgerTests {
   @Test func `an anycast group has an outage only while no node serves it`() {
     var stage = Stage()
     stage.isShared = true
-    stage.note(.transition(group: "web", from: .backup, to: .master, term: 5, reason: .joined), at: 10)
+    stage.note(.group("web", .transition(from: .backup, to: .master, term: 5, reason: .joined)), at: 10)
     for time: Int64 in [1_000, 2_000, 3_000] { stage.attempt(.refused, at: time) }
     stage.release(.ineligible(.probeFailing(name: "app", outcome: .refused)), at: 4_000)
     stage.seeBeta(at: 4_000)

@@ -29,7 +29,7 @@ extension Group {
 
   /// Handles the result of adding or removing VIPs. The result of an outdated operation does not change the state.
   mutating func addressesChanged(operation: UInt64, failure: String?, _ pass: inout Pass) {
-    if let failure { pass.journal(.addressesFailed(group: settings.name, failure)) }
+    if let failure { pass.journal(.group(settings.name, .addressesFailed(failure))) }
     if addresses.departing.removeValue(forKey: operation) != nil { pass.tellPeers() }
     delivery.addressesChanged(operation: operation, failure: failure, &pass)
     switch state {
@@ -118,7 +118,7 @@ extension Group {
     guard !lost.isEmpty else { return }
     var due: [VirtualAddress] = []
     for address in lost {
-      pass.journal(.addressRepaired(group: settings.name, address))
+      pass.journal(.group(settings.name, .addressRepaired(address)))
       let pause = holding.repairs.pause(after: address, at: pass.now)
       if pause > .zero {
         holding.repairs.missing.insert(address)
@@ -272,7 +272,7 @@ extension Group {
   /// Stops being master without waiting for the kernel. If the kernel adds the VIPs late, it removes them again at
   /// once, since the removal is queued right behind the addition.
   private mutating func abandonAddresses(because cause: String, _ pass: inout Pass) {
-    pass.journal(.addressesFailed(group: settings.name, cause))
+    pass.journal(.group(settings.name, .addressesFailed(cause)))
     addresses.pause.refuse(because: cause, at: pass.now)
     handovers.current = nil
     delivery.cancelDrain()

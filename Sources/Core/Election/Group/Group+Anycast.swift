@@ -79,7 +79,7 @@ extension Group {
       }
     guard new != reason else { return }
     if case .keep(let cause) = course, new.code != reason.code {
-      pass.journal(.kept(group: settings.name, though: cause))
+      pass.journal(.group(settings.name, .kept(though: cause)))
     }
     reason = new
     pass.tellPeers()

@@ -42,7 +42,7 @@ extension Group {
   }
 
   private func report(_ claim: AddressConflict, _ pass: inout Pass) {
-    pass.journal(.addressClaimed(group: settings.name, claim, yields: yields(pass.context)))
+    pass.journal(.group(settings.name, .addressClaimed(claim, yields: yields(pass.context))))
     guard settings.hooks[.conflict] != nil else { return }
     let reason = Reason.ineligible(.addressFailure(claim.description))
     let transition = Transition(

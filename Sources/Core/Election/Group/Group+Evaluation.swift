@@ -210,7 +210,7 @@ extension Group {
     pass.tellPeers()
     if former != publicState {
       pass.journal(
-        .transition(group: settings.name, from: former, to: publicState, term: terms.current, reason: reason)
+        .group(settings.name, .transition(from: former, to: publicState, term: terms.current, reason: reason))
       )
     }
     if publicState != .backup { promotion.permits.drop(&pass) }

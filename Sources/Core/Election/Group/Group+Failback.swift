@@ -137,7 +137,7 @@ extension Group {
     damping.isOpen = false
     damping.row.note(at: pass.now)
     guard damping.isActive, settings.preempt || !election.hasOneMaster else { return }
-    pass.journal(.damped(group: settings.name, losses: damping.row.losses, for: damping.row.time))
+    pass.journal(.group(settings.name, .damped(losses: damping.row.losses, for: damping.row.time)))
   }
 
   /// Until when this node's failback is damped; nil if it is not. The wait begins anew when its rank changes.

@@ -163,7 +163,7 @@ extension Group {
     if settings.delivery.link?.drain != nil {
       pass.emit(.answerTransitProbes(settings.virtualAddresses, after: hookTime))
     }
-    pass.journal(.handoverBegan(group: settings.name, to: pass.context.names[successor], cause: cause))
+    pass.journal(.group(settings.name, .handoverBegan(to: pass.context.names[successor], cause: cause)))
     return .changed
   }
 
@@ -176,7 +176,7 @@ extension Group {
     let pause: Duration = isOwner ? Timing.handoverTimeout : .seconds(10)
     if pass.context.peers[successor].isAlive { peers[successor].refusedUntil = pass.now + pause }
     pass.tellPeers()
-    pass.journal(.handoverFailed(group: settings.name, to: pass.context.names[successor], cause: cause))
+    pass.journal(.group(settings.name, .handoverFailed(to: pass.context.names[successor], cause: cause)))
     if handovers.request?.target == successor { handovers.answer(.refused(cause), &pass) }
   }
 

@@ -206,7 +206,7 @@ extension Group {
   /// Keeps the group although this master is ineligible, and logs and reports the cause.
   private mutating func stay(though ineligibility: Ineligibility, _ pass: inout Pass) {
     guard case .master(let mastership) = state, mastership.keptThough != ineligibility else { return }
-    if mastership.keptThough == nil { pass.journal(.kept(group: settings.name, though: ineligibility)) }
+    if mastership.keptThough == nil { pass.journal(.group(settings.name, .kept(though: ineligibility))) }
     state.updateMastership { $0.keptThough = ineligibility }
     reason = .keptThough(ineligibility)
     pass.tellPeers()

@@ -38,7 +38,7 @@ extension Group {
     promotion.permits.forgetRefusals()
     delivery.takeBack(settings.name, &pass)
     if let missing = addresses.missing {
-      pass.journal(.addressesDropped(group: settings.name, missing, node: pass.context.names[pass.here]))
+      pass.journal(.group(settings.name, .addressesDropped(missing, node: pass.context.names[pass.here])))
     }
     let hookRun: MasterHookRun? = hookRunAtPromotion(pass.context)
     let resumes: Bool = ownership.isOwner && ownership.isInterrupted
@@ -48,7 +48,7 @@ extension Group {
     hooks.notePromotion(resumes: resumes)
     let operation: UInt64 = acquire(&pass)
     if case .handedOverBy(_, .hiccup, _) = reason {
-      pass.journal(.rideThrough(group: settings.name, node: pass.context.names[pass.here], .returned(after: nil)))
+      pass.journal(.group(settings.name, .rideThrough(node: pass.context.names[pass.here], .returned(after: nil))))
     }
     ownership.setAwaiting(false, settings, &pass)
     keepTerm(&pass)

@@ -109,7 +109,7 @@ extension Group {
     state.updateMastership { $0.meetRival(at: pass.now) }
     // The other master may be waiting for this node's report to decide which of them yields.
     if case .native = election { pass.tellPeers() }
-    if !isAnycast { pass.journal(.rivalSeen(group: settings.name, node: name)) }
+    if !isAnycast { pass.journal(.group(settings.name, .rivalSeen(node: name))) }
   }
 
   /// Decides which of two masters yields, first by working heartbeats, then by the later primary, then by BGP sessions.

@@ -71,7 +71,7 @@ extension Group {
   /// Warns if the group goes to a node that will not serve all of its VIPs.
   func warnOfLoss(to successor: Int, _ pass: inout Pass) {
     guard let missing = missingAddresses(on: successor, pass.context) else { return }
-    pass.journal(.addressesDropped(group: settings.name, missing, node: pass.context.names[successor]))
+    pass.journal(.group(settings.name, .addressesDropped(missing, node: pass.context.names[successor])))
   }
 
   /// Whether a node can serve fewer of the addresses, or reaches fewer routers, than the one that holds the group.

@@ -117,7 +117,7 @@ extension Node {
       guard let group = reconciliation.index(of: record, from: session.id, in: settingsIndex.groups) else { continue }
       let term: UInt64 = record.term
       if !groups[group].terms.isInReach(term), groups[group].peers[session.node].refuseTerm(of: &record) {
-        turn.outbox.journal(.termRefused(group: settings.groups[group].name, node: name(of: session), term: term))
+        turn.outbox.journal(.group(settings.groups[group].name, .termRefused(node: name(of: session), term: term)))
       }
       if let end = record.hookEndedAt {
         let local: Instant = said - (Instant(nanoseconds: heartbeat.sentAt) - end)

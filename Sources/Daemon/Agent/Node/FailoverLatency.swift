@@ -25,8 +25,8 @@ struct FailoverLatency: Sendable {
   ///
   /// - Parameter lastHeard: Returns when the named peer's agent was last heard.
   mutating func note(_ event: Event, at now: Instant, lastHeard: (String) -> Instant?) {
-    if case .rideThrough(let group, _, let step) = event { return note(step, of: WireID(name: group)) }
-    guard case .transition(let group, _, let state, _, let reason) = event else { return }
+    if case .group(let group, .rideThrough(_, let step)) = event { return note(step, of: WireID(name: group)) }
+    guard case .group(let group, .transition(_, let state, _, let reason)) = event else { return }
     let id = WireID(name: group)
     underWay[id] = nil
     guard state == .master else { return }

@@ -190,7 +190,7 @@ final class HostEffects {
   /// queue its hook again.
   private func skipStaleHooks(after effect: Effect, for driver: NodeDriver) {
     switch effect {
-    case .journal(.transition(let group, .master, _, _, _)):
+    case .journal(.group(let group, .transition(.master, _, _, _))):
       let id = WireID(name: group)
       if driver.settings(of: id)?.runHooks != .whenFinal { services.hooks.skipMasterHooks(of: id) }
     case .notifyHook(let group, let transition) where transition.from == .master && transition.to != .master:

@@ -79,9 +79,9 @@ final class OutageExchange {
   func note(_ event: Event, for driver: NodeDriver) {
     switch event {
     case .reconfigured: reconfigure(driver)
-    case .addressFault: noteLinks(for: driver)
+    case .group(_, .addressFault): noteLinks(for: driver)
     // No effect announces the shared failures that were read from the state file.
-    case .transition(let group, _, .master, _, _), .probeChanged(let group, _, _, _, _):
+    case .group(let group, .transition(_, .master, _, _)), .group(let group, .probeChanged):
       ledger.note(shared: driver.sharedProbes(of: WireID(name: group)), of: group, at: BootClock.now)
     case .peerAlive(let peer), .peerRestarted(let peer):
       // The peer closed this node's ongoing outages when it restarted or lost contact, so they are sent afresh.

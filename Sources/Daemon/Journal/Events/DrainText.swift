@@ -3,16 +3,16 @@
 import Base
 import Election
 
-extension Event {
+extension GroupEvent {
   /// What it says of its group, for people and for scripts; nil unless it is about a drain.
   var drainText: (sentence: String, fields: [String: String])? {
     switch self {
-    case .drainBegan(_, let to, let limit):
+    case .drainBegan(let to, let limit):
       (
         "draining: open connections may finish here for \(limit.readable), new ones go to \(to)",
         ["phase": "began", "to": to, "limitMilliseconds": "\(limit.nanoseconds / 1_000_000)"]
       )
-    case .drainEnded(_, let end, let finished, let left, let span):
+    case .drainEnded(let end, let finished, let left, let span):
       (
         end.sentence(finished: finished, left: left, after: span),
         [
@@ -20,9 +20,9 @@ extension Event {
           "tookMilliseconds": "\(span.nanoseconds / 1_000_000)",
         ]
       )
-    case .drainSkipped(_, let cause):
+    case .drainSkipped(let cause):
       ("cannot drain, so open connections are reset: \(cause)", ["phase": "skipped", "cause": cause])
-    case .forwardingFailed(_, let cause):
+    case .forwardingFailed(let cause):
       ("cannot pass connections on to the old master: \(cause)", ["phase": "failed", "cause": cause])
     default: nil
     }

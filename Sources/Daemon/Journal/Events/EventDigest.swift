@@ -32,8 +32,8 @@ package struct EventDigest {
   func showsOtherServer(of groups: Set<String>) -> Bool {
     events.allSatisfy { event in
       switch event {
-      case .transition(_, _, .master, _, .joined): true
-      case .masterSeen(let group, _, _): groups.contains(group)
+      case .group(_, .transition(_, .master, _, .joined)): true
+      case .group(let group, .masterSeen): groups.contains(group)
       default: false
       }
     }
@@ -43,7 +43,7 @@ package struct EventDigest {
     var record = events[0].record(sequence: sequence, at: time)
     guard events.count > 1 else { return record }
     let groups = events.compactMap(\.group).uniqued()
-    if case .addressRepaired(let group, _) = events[0] {
+    if case .group(let group, .addressRepaired) = events[0] {
       record.fields = ["addresses": "\(events.count)"]
       record.message = "\(group): another program removed \(events.count) addresses; restored"
       if groups.count == 1 { return record }
@@ -62,12 +62,12 @@ extension Event {
   /// What the event says of its group, in the words of `message`.
   fileprivate var cause: String {
     switch self {
-    case .transition(_, let from, let to, _, let reason): "\(from) -> \(to): \(reason)"
-    case .masterSeen(_, let node, _): "\(node) is master"
-    case .drainEnded(_, let end, _, _, _): "drain ended: \(end)"
-    case .unknownHolder(_, let mac): GroupReport.waiting(forHolder: mac.description, of: "GROUP")
-    case .vipUnanswered(_, let node, _): "\(node) no longer answers pings of the VIP"
-    case .addressRepaired: "another program removed addresses; restored"
+    case .group(_, .transition(let from, let to, _, let reason)): "\(from) -> \(to): \(reason)"
+    case .group(_, .masterSeen(let node, _)): "\(node) is master"
+    case .group(_, .drainEnded(let end, _, _, _)): "drain ended: \(end)"
+    case .group(_, .unknownHolder(let mac)): GroupReport.waiting(forHolder: mac.description, of: "GROUP")
+    case .group(_, .vipUnanswered(let node, _)): "\(node) no longer answers pings of the VIP"
+    case .group(_, .addressRepaired): "another program removed addresses; restored"
     default: String(message.dropFirst((group ?? "").count + 2))
     }
   }

@@ -20,9 +20,9 @@ extension Event {
     switch self {
     case .linkChanged(let interface, false, _):
       return .linkChanged(interface: interface, isUp: false, isMissing: isMissing(interface))
-    case .transition(let group, let from, let to, let term, .ineligible(.linkDown(let interface, _))):
+    case .group(let group, .transition(let from, let to, let term, .ineligible(.linkDown(let interface, _)))):
       let cause: Ineligibility = .linkDown(interface: interface, isMissing: isMissing(interface))
-      return .transition(group: group, from: from, to: to, term: term, reason: .ineligible(cause))
+      return .group(group, .transition(from: from, to: to, term: term, reason: .ineligible(cause)))
     default: return self
     }
   }

@@ -22,9 +22,10 @@ final class AnycastCheck {
   func noted(_ event: Event, _ host: Int, _ world: World) {
     guard isInPlay, failoverAt == nil else { return }
     switch event {
-    case .rivalSeen, .handoverBegan, .transition(_, _, _, _, .yielded), .transition(_, _, _, _, .yieldedUnheard):
+    case .group(_, .rivalSeen), .group(_, .handoverBegan), .group(_, .transition(_, _, _, .yielded)),
+      .group(_, .transition(_, _, _, .yieldedUnheard)):
       world.violate("Anycast", "\(Plan.names[host]) acts as if there were one master: \(text(of: event))")
-    case .transition(let name, from: .master, _, _, .ineligible(let cause)):
+    case .group(let name, .transition(from: .master, _, _, .ineligible(let cause))):
       guard let group = world.plan.position(of: name), isOrderly(cause, host, world),
         world.routed(group: group).contains(host)
       else { return }

@@ -16,11 +16,11 @@ final class EventCheck {
     if case .peerDead(let node, let silence, let challenges) = event {
       return judgeDeath(of: node, silence, challenges, host, world)
     }
-    if case .promotionRefused = event { world.checks.outages.refused(host, world) }
-    if case .transition(let group, let from, let to, let term, let reason) = event {
+    if case .group(_, .promotionRefused) = event { world.checks.outages.refused(host, world) }
+    if case .group(let group, .transition(let from, let to, let term, let reason)) = event {
       world.checks.reasons.judge(reason, group, from: from, to: to, term, host, world)
     }
-    guard case .transition(let group, _, to: .master, _, let reason) = event,
+    guard case .group(let group, .transition(_, to: .master, _, let reason)) = event,
       let index = world.plan.position(of: group)
     else { return }
     world.checks.answers.promoted(host, index, because: reason, world)

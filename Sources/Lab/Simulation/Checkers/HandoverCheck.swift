@@ -63,8 +63,8 @@ final class HandoverCheck {
 
   func noted(_ event: Event, _ host: Int, _ world: World) {
     switch event {
-    case .promotionRefused: refused(host, world)
-    case .transition(let name, let from, let to, _, let reason):
+    case .group(_, .promotionRefused): refused(host, world)
+    case .group(let name, .transition(let from, let to, _, let reason)):
       guard let group = world.plan.position(of: name) else { return }
       // Without a majority nobody may have it.
       if case .noMajority = reason { refused(host, world) }
@@ -75,14 +75,14 @@ final class HandoverCheck {
       } else if case .ineligible(.addressFailure) = reason, from == .master {
         successorRefused(host, group, world)
       }
-    case .handoverBegan(let name, _, let cause):
+    case .group(let name, .handoverBegan(_, let cause)):
       guard let group = world.plan.position(of: name) else { return }
       let mayStay = cause != .shutdown && cause != .probe
       let isServed = mayStay && world.answering(group: group).contains(host)
       attempts[GroupOnHost(host: host, group: group)] = Attempt(since: world.now, isServed: isServed)
       // A host that hands the group on must have received it.
       givers[GroupOnHost(host: host, group: group)] = nil
-    case .handoverFailed(let name, let to, let cause):
+    case .group(let name, .handoverFailed(let to, let cause)):
       world.checks.outages.handoverFailed(world)
       guard let group = world.plan.position(of: name),
         let attempt = attempts[GroupOnHost(host: host, group: group)], attempt.isServed

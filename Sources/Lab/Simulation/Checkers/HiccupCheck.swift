@@ -37,7 +37,7 @@ final class HiccupCheck {
     case .keepSockets(let group, false):
       let isMaster: Bool = world.hosts[host].agent?.node.groups.first { $0.settings.name == group }?.isMaster ?? false
       if kept.removeValue(forKey: OnHost(host: host, subject: group)) == true, !isMaster { abort(group, host, world) }
-    case .journal(.masterSeen(let group, let node, _)) where node != Plan.names[host]:
+    case .journal(.group(let group, .masterSeen(let node, _))) where node != Plan.names[host]:
       let place = OnHost(host: host, subject: group)
       if kept[place] == nil { abort(group, host, world) } else { kept[place] = true }
     case .drainAddresses(_, _, let addresses): draining.formUnion(addresses.map { OnHost(host: host, subject: $0) })

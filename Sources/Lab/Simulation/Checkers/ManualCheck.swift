@@ -18,7 +18,8 @@ final class ManualCheck {
   }
 
   func noted(_ event: Event, _ host: Int, _ world: World) {
-    guard case .transition(let name, _, let state, _, let reason) = event, let group = world.plan.position(of: name)
+    guard case .group(let name, .transition(_, let state, _, let reason)) = event,
+      let group = world.plan.position(of: name)
     else { return }
     let place = GroupOnHost(host: host, group: group)
     if case .handedOverTo = reason { handedOverAt[place] = world.now }

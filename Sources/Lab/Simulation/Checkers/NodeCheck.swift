@@ -66,7 +66,7 @@ final class NodeCheck {
       case .cancelHook(let group, let operation): asked[host][group]?.remove(operation)
       case .journal(let event):
         world.checks.events.judge(event, of: host, world)
-        if case .transition(let group, _, to: .master, let term, let reason) = event {
+        if case .group(let group, .transition(_, to: .master, let term, let reason)) = event {
           world.checks.terms.takes(group, term, reason, host, world)
           if openQuestions[host][WireID(name: group)] != nil {
             world.violate("Hooks", "\(Plan.names[host]) takes \(group), and what it has asked before is not answered")

@@ -10,7 +10,7 @@ final class RivalCheck {
   func noted(_ event: Event, _ host: Int, _ world: World) {
     guard world.plan.isRouted, world.plan.earlier.isEmpty, world.checks.promises.mark > 0,
       !world.checks.anycast.isInPlay,
-      case .transition(let name, _, let state, _, let reason) = event, let group = world.plan.position(of: name)
+      case .group(let name, .transition(_, let state, _, let reason)) = event, let group = world.plan.position(of: name)
     else { return }
     if state == .master { winners = winners.filter { $0.key.group != group } }
     switch reason {

@@ -157,11 +157,11 @@ final class WireLog {
     case .peerAlive(let name):
       guard let other = Plan.names.firstIndex(of: name) else { return }
       verdicts[host][other] = nil
-    case .handoverFailed(let group, _, _):
+    case .group(let group, .handoverFailed):
       knowsMaster.remove(GroupKey(host: host, group: Plan.id(of: WireID(name: group))))
-    case .transition(let group, _, to: .master, _, _):
+    case .group(let group, .transition(_, to: .master, _, _)):
       knowsMaster.remove(GroupKey(host: host, group: Plan.id(of: WireID(name: group))))
-    case .transition(let group, _, _, _, .handedOverTo(let node, _, _)):
+    case .group(let group, .transition(_, _, _, .handedOverTo(let node, _, _))):
       guard let other = Plan.names.firstIndex(of: node) else { return }
       gaveTo.insert(PeerKey(host: host, group: Plan.id(of: WireID(name: group)), other: other))
     case .reconfigured: knowsMaster = knowsMaster.filter { $0.host != host }

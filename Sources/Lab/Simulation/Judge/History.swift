@@ -33,9 +33,9 @@ final class History {
 
   func record(_ event: Event, of host: Int, _ world: World) {
     switch event {
-    case .transition(let name, _, to: .master, _, let reason):
+    case .group(let name, .transition(_, to: .master, _, let reason)):
       update(name, world) { $0.promotions.append((world.now, host, reason)) }
-    case .rivalSeen(let name, _): update(name, world) { $0.splitBrains.append((world.now, host)) }
+    case .group(let name, .rivalSeen): update(name, world) { $0.splitBrains.append((world.now, host)) }
     default: break
     }
   }

@@ -39,7 +39,7 @@ struct Operators {
 
   /// Counts a handover that still lacks its answer, since the operator's agent may die before it gives one.
   mutating func note(_ event: Event, on host: Int, _ plan: Plan) {
-    guard case .transition(let name, _, .master, _, .handedOverBy(_, .operator, _)) = event,
+    guard case .group(let name, .transition(_, .master, _, .handedOverBy(_, .operator, _))) = event,
       let group = plan.position(of: name), unanswered.keys.contains(where: { requests[$0] == group })
     else { return }
     accepted[group] = (host, chosen(for: group))

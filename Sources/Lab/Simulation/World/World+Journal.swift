@@ -9,15 +9,15 @@ extension World {
     judge.operators.note(event, on: host, plan)
     note(text(of: event), of: host)
     judge.history?.record(event, of: host, self)
-    if case .addressFault = event { measureSilences(of: host) }
+    if case .group(_, .addressFault) = event { measureSilences(of: host) }
     measureOutages(after: event, host)
     if case .defect(let text) = event { violate("Defect", "\(Plan.names[host]): \(text)") }
-    if case .primary(let name, .promoted) = event, let group = plan.position(of: name),
+    if case .group(let name, .primary(.promoted)) = event, let group = plan.position(of: name),
       !databases.wasEverPromoted(GroupOnHost(host: host, group: group))
     {
       violate("Promotion", "\(Plan.names[host]) takes a restart of its database for a promotion")
     }
-    guard case .transition(let group, let from, let to, let term, _) = event else { return }
+    guard case .group(let group, .transition(let from, let to, let term, _)) = event else { return }
     transcript.noteTransition(of: group, from: from, to: to, term: term, on: host)
     guard to == .master else { return }
     promotions += 1

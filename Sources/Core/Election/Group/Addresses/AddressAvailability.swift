@@ -26,7 +26,7 @@ struct AddressAvailability: Hashable, Codable, Sendable {
     let new: [VirtualAddress: AddressFault] = host.of(settings)
     guard new != addressFaults else { return .settled }
     for address in settings.virtualAddresses where new[address] != addressFaults[address] {
-      pass.journal(.addressFault(group: settings.name, address, new[address]))
+      pass.journal(.group(settings.name, .addressFault(address, new[address])))
     }
     addressFaults = new
     return .changed

@@ -89,7 +89,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
     guard let planned, rules.isReached(beside: successor) else {
       if cause != .probe, cause != .unrouted {
         let why: String = planned == nil ? rules.whyNoneIsPlanned : rules.whyNothingIsForwarded(by: successor)
-        pass.journal(.drainSkipped(group: rules.settings.name, cause: why))
+        pass.journal(.group(rules.settings.name, .drainSkipped(cause: why)))
         drainLoss = RecentDrainLoss(connections: nil, cause: why, after: cause, at: pass.now)
       }
       return nil
@@ -111,7 +111,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
   mutating func handedOver(to successor: String, _ settings: GroupSettings, _ pass: inout Pass) {
     drain?.stage = .running
     guard let status = drain?.status else { return pass.emit(.closeGate(settings.virtualAddresses)) }
-    pass.journal(.drainBegan(group: settings.name, to: successor, limit: status.deadline - status.since))
+    pass.journal(.group(settings.name, .drainBegan(to: successor, limit: status.deadline - status.since)))
   }
 
   /// Advances the drain and the forwarding to draining nodes, and ends them when they are finished or time out.
@@ -250,7 +250,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
   mutating func forwardingChanged(operation: UInt64?, failure: String?, _ rules: DrainRules, _ pass: inout Pass) {
     if let operation, !forwarder.hear(operation: operation) { return }
     guard let failure, !forwarder.chain.isEmpty else { return }
-    pass.journal(.forwardingFailed(group: rules.settings.name, cause: failure))
+    pass.journal(.group(rules.settings.name, .forwardingFailed(cause: failure)))
     forwarder.noteFault(failure)
     // Without forwarding, this host would reset the connections of nodes that began to drain earlier. So it ends its
     // own drain, and the master then forwards to those nodes directly.

@@ -104,7 +104,7 @@ struct Drain: Hashable, Codable, Sendable {
   var status: DrainStatus { DrainStatus(since: since, deadline: deadline, connections: census.left) }
 
   func event(of end: DrainEnd, in group: String, at now: Instant) -> Event {
-    .drainEnded(group: group, end, finished: census.finished, left: census.left ?? 0, after: now - since)
+    .group(group, .drainEnded(end, finished: census.finished, left: census.left ?? 0, after: now - since))
   }
 }
 

@@ -68,6 +68,6 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
     if let pendingSince, pass.wait(for: .pendingMove, until: pendingSince + Timing.vacancy) == .pending { return }
     guard move != pending else { return }
     pending = move
-    pass.journal(.movePending(group: group, move))
+    pass.journal(.group(group, .movePending(move)))
   }
 }

@@ -122,7 +122,7 @@ struct Ownership: Hashable, Codable, Sendable {
       deadline: pass.now + time,
       beganInMaintenance: pass.context.isInMaintenance
     )
-    pass.journal(.rideThrough(group: settings.name, node: pass.context.names[owner], .began(time)))
+    pass.journal(.group(settings.name, .rideThrough(node: pass.context.names[owner], .began(time))))
   }
 
   // MARK: The stand-in
@@ -167,7 +167,7 @@ struct Ownership: Hashable, Codable, Sendable {
   mutating func reviewCrashes(isMaster: Bool, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
     guard let node = crashes.review(isMaster: isMaster, peers, &pass) else { return }
     if standsIn(for: pass.context.ids[node]) { return makeFinal(.barred, settings, &pass) }
-    pass.journal(.rideThrough(group: settings.name, node: pass.context.names[node], .final(.barred)))
+    pass.journal(.group(settings.name, .rideThrough(node: pass.context.names[node], .final(.barred))))
     pass.tellPeers()
   }
 
@@ -187,12 +187,12 @@ struct Ownership: Hashable, Codable, Sendable {
   mutating func annul(for master: Int, after span: Duration, _ settings: GroupSettings, _ pass: inout Pass) {
     tenure = nil
     record.owner = .peer(pass.context.ids[master])
-    pass.journal(.rideThrough(group: settings.name, node: pass.context.names[master], .cutOff(for: span)))
+    pass.journal(.group(settings.name, .rideThrough(node: pass.context.names[master], .cutOff(for: span))))
   }
 
   mutating func endTenure(_ step: RideThroughStep, _ settings: GroupSettings, _ pass: inout Pass) {
     guard let former = tenure.take() else { return }
-    pass.journal(.rideThrough(group: settings.name, node: former.ownerName, step))
+    pass.journal(.group(settings.name, .rideThrough(node: former.ownerName, step)))
     pass.tellPeers()
   }
 }

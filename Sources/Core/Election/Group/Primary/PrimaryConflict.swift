@@ -26,7 +26,7 @@ package struct PrimaryConflict: Hashable, Codable, Sendable {
   ) {
     primaries = roles.contains(.writer) ? [] : roles.indices.filter { roles[$0] == .primary }
     guard primaries.count > 1 else {
-      if isCritical { pass.journal(.primary(group: group, .conflictEnded)) }
+      if isCritical { pass.journal(.group(group, .primary(.conflictEnded))) }
       (isCritical, since) = (false, nil)
       return
     }
@@ -37,6 +37,6 @@ package struct PrimaryConflict: Hashable, Codable, Sendable {
     let end: Instant = start + (isRedisSwitchover ? Self.sentinelSwitchover : Self.switchover) + interval
     guard !isCritical, pass.wait(for: .primaries, until: end) == .over else { return }
     isCritical = true
-    pass.journal(.primary(group: group, .conflict(primaries.map { pass.context.names[$0] })))
+    pass.journal(.group(group, .primary(.conflict(primaries.map { pass.context.names[$0] }))))
   }
 }

@@ -75,9 +75,9 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     guard isAnswering == true else { return }
     let wasSuperseded: Bool = supersededBy != nil
     if memory.note(result.evidence, fresh: freshTenure(pass.context)) {
-      pass.journal(.primary(group: group, .promoted))
+      pass.journal(.group(group, .primary(.promoted)))
     }
-    if wasSuperseded, supersededBy == nil { pass.journal(.primary(group: group, .reinstated)) }
+    if wasSuperseded, supersededBy == nil { pass.journal(.group(group, .primary(.reinstated))) }
     hear(peers, pass.context)
   }
 
@@ -85,7 +85,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
   mutating func force(in group: String, _ peers: PeerTable, _ pass: inout Pass) {
     hear(peers, pass.context)
     memory.begin(freshTenure(pass.context), isForced: true)
-    pass.journal(.primary(group: group, .forced))
+    pass.journal(.group(group, .primary(.forced)))
   }
 
   /// Whether this node's database is superseded, or a live peer reports a primary that `--force` has not overruled.
@@ -146,7 +146,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
     }
     let excused = Set(full.filter { $0.value.isExcused }.keys)
     for name in excused.symmetricDifference(fullProbes).sorted() {
-      pass.journal(.serviceFull(group: group, probe: name, isFull: excused.contains(name)))
+      pass.journal(.group(group, .serviceFull(probe: name, isFull: excused.contains(name))))
     }
     fullProbes = excused
     return due
@@ -208,7 +208,7 @@ struct PrimaryWatch: Hashable, Codable, Sendable {
       if let theirs = peers[node].record?.role { memory.hear(theirs, from: pass.context.names[node]) }
     }
     guard memory.supersededBy != former else { return }
-    pass.journal(.primary(group: group, memory.supersededBy.map { .superseded(by: $0) } ?? .reinstated))
+    pass.journal(.group(group, .primary(memory.supersededBy.map { .superseded(by: $0) } ?? .reinstated)))
   }
 
   /// Whether this node's database claims to be primary without a known promotion, after a restart or when first seen,

@@ -38,7 +38,7 @@ struct FullServices: Hashable, Codable, Sendable {
       spells[probe.name] = isOver ? nil : Spell(seenAt: former.seenAt, failures: former.failures + 1)
     }
     guard contains(probe.name) != (former != nil) else { return }
-    outbox.journal(.serviceFull(group: group, probe: probe.name, isFull: former == nil))
+    outbox.journal(.group(group, .serviceFull(probe: probe.name, isFull: former == nil)))
   }
 
   mutating func keep(_ probes: [ProbeSpecification]) {

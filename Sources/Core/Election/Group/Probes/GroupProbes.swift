@@ -80,7 +80,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
         let wait: Duration = FollowingFailures.wait(after: pattern.masters, servesClients: full.contains(pattern.probe))
         // Only the master knows whether its clients are served.
         guard peers.masters(pass.context).isEmpty else { continue }
-        pass.journal(.failureFollows(group: settings.name, probe: pattern.probe, masters: pattern.masters, wait: wait))
+        pass.journal(.group(settings.name, .failureFollows(probe: pattern.probe, masters: pattern.masters, wait: wait)))
       }
     } else {
       shared = SharedFailures()
@@ -178,18 +178,15 @@ struct GroupProbes: Hashable, Codable, Sendable {
     if change != nil || probe.gain != gain || reprieves.isActive != wasReprieved { outbox.isDirty = true }
     if let change {
       outbox.journal(
-        .probeChanged(
-          group: group,
-          probe: name,
-          of: node,
-          isPassing: change.to == .passing,
-          detail: "\(change.result.outcome)"
+        .group(
+          group,
+          .probeChanged(probe: name, of: node, isPassing: change.to == .passing, detail: "\(change.result.outcome)")
         )
       )
     }
     // A change of weight is logged only while the probe passes, since a failure has its own event.
     if probe.gain != gain, probe.state == .passing {
-      outbox.journal(.probeWeighs(group: group, probe: name, weight: probe.gain))
+      outbox.journal(.group(group, .probeWeighs(probe: name, weight: probe.gain)))
     }
     return .changed
   }
@@ -208,7 +205,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
       if changesBelief { pass.tellPeers() }
       for item in news {
         pass.journal(
-          .probeSeen(group: settings.name, probe: item.probe, by: pass.context.names[node], verdict: item.verdict)
+          .group(settings.name, .probeSeen(probe: item.probe, by: pass.context.names[node], verdict: item.verdict))
         )
       }
     }

@@ -114,6 +114,6 @@ struct Permits: Hashable, Codable, Sendable {
     hook = nil
     pause.refuse(because: cause, at: pass.now)
     pass.tellPeers()
-    pass.journal(.promotionRefused(group: group, cause: cause))
+    pass.journal(.group(group, .promotionRefused(cause: cause)))
   }
 }

@@ -187,7 +187,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
     if let node = servers.first(where: { Self.isServing(peers[$0].record) || Self.isKeeping(peers[$0].record) }) {
       observed = .held(by: node)
       return pass.journal(
-        .masterSeen(group: group, node: pass.context.names[node], term: peers[node].record?.term ?? 0)
+        .group(group, .masterSeen(node: pass.context.names[node], term: peers[node].record?.term ?? 0))
       )
     }
     var start: Instant = pass.now
@@ -197,7 +197,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
     }
     let isNoted: Bool = pass.wait(for: .vacancy, until: start + Timing.vacancy) == .over
     observed = .vacant(since: start, isNoted: isNoted)
-    if isNoted { pass.journal(.vacant(group: group, for: pass.now - start)) }
+    if isNoted { pass.journal(.group(group, .vacant(for: pass.now - start))) }
   }
 }
 

@@ -49,7 +49,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     if former.isConfirmed || former.unknownHolder != nil, !new.isBlocked {
       let silence: Duration = pass.now - (former.answeredAt ?? pass.now)
       let holder: String = former.unknownHolder?.description ?? unheardMaster(settings, peers, pass.context)
-      pass.journal(.vipUnanswered(group: settings.name, node: holder, for: silence))
+      pass.journal(.group(settings.name, .vipUnanswered(node: holder, for: silence)))
     }
     ping = new
     noteChanges(since: former, settings, peers, &pass)
@@ -95,10 +95,10 @@ struct NativeElection: Hashable, Codable, Sendable {
     guard let ping else { return }
     if former.isScout, !ping.isScout { pass.outbox.pings.dismiss { $0 == WireID(name: settings.name) } }
     if let holder = ping.unknownHolder, former.unknownHolder == nil {
-      pass.journal(.unknownHolder(group: settings.name, holder))
+      pass.journal(.group(settings.name, .unknownHolder(holder)))
     }
     guard ping.isConfirmed, !former.isConfirmed else { return }
-    pass.journal(.heartbeatsBlocked(group: settings.name, node: unheardMaster(settings, peers, pass.context)))
+    pass.journal(.group(settings.name, .heartbeatsBlocked(node: unheardMaster(settings, peers, pass.context))))
   }
 
   /// Returns the silent nodes of which one must be answering pings to the VIPs; empty unless the VIPs answer.
@@ -144,7 +144,7 @@ struct NativeElection: Hashable, Codable, Sendable {
       guard observed != .held(by: holder) else { return }
       observed = .held(by: holder)
       return pass.journal(
-        .masterSeen(group: group, node: pass.context.names[holder], term: peers[holder].record?.term ?? 0)
+        .group(group, .masterSeen(node: pass.context.names[holder], term: peers[holder].record?.term ?? 0))
       )
     }
     // If votes are refused or the VIPs answer pings, an unheard node may be master, so no vacancy is logged.
@@ -156,7 +156,7 @@ struct NativeElection: Hashable, Codable, Sendable {
     }
     let end: Instant = start + max(Timing.vacancy, pass.context.timing.detectionTime() * 2) + pass.context.pacing
     observed = .vacant(since: start, isNoted: pass.now >= end)
-    if pass.now >= end { return pass.journal(.vacant(group: group, for: pass.now - start)) }
+    if pass.now >= end { return pass.journal(.group(group, .vacant(for: pass.now - start))) }
     // A candidate is evaluated often enough without this timer.
     if promotion.candidacy == nil { pass.wait(for: .vacancy, until: end) }
   }

@@ -73,11 +73,11 @@ struct VRRPElection: Hashable, Codable, Sendable {
     guard pass.wait(for: .vacancy, until: end) == .pending else {
       if case .vacant = observed { return }
       observed = .vacant(since: end, isNoted: true)
-      return pass.journal(.vacant(group: group, for: Timing.vacancy))
+      return pass.journal(.group(group, .vacant(for: Timing.vacancy)))
     }
     guard let master = router.master(at: pass.now), observed != .heldByRouter(master) else { return }
     observed = .heldByRouter(master)
-    pass.journal(.masterSeen(group: group, node: pass.context.members.name(ofRouter: master), term: term))
+    pass.journal(.group(group, .masterSeen(node: pass.context.members.name(ofRouter: master), term: term)))
   }
 }
 

@@ -5,53 +5,8 @@ import Health
 import Heartbeats
 
 package enum Event: Hashable, Sendable {
-  /// A group changed its state on this node.
-  case transition(group: String, from: GroupState, to: GroupState, term: UInt64, reason: Reason)
-  case handoverBegan(group: String, to: String, cause: HandoverCause)
-  /// A handover that this node began has failed, so the group has not moved.
-  case handoverFailed(group: String, to: String, cause: String)
-  /// The group was handed over, and its open connections have `limit` to finish on this host.
-  case drainBegan(group: String, to: String, limit: Duration)
-  /// The drain has ended. `finished` and `left` are the numbers of connections at the last count. Those left are reset
-  /// unless this node took the group back.
-  case drainEnded(group: String, DrainEnd, finished: Int, left: Int, after: Duration)
-  /// A group that has `drain` configured is handed over without draining, so its connections are reset.
-  case drainSkipped(group: String, cause: String)
-  /// Forwarding to draining nodes could not be set up, or has stopped working.
-  case forwardingFailed(group: String, cause: String)
-  /// A provisional takeover (ride-through) has begun or ended. `node` is the old master.
-  case rideThrough(group: String, node: String, RideThroughStep)
-  /// This node stays master although it is ineligible, because no live node is eligible.
-  case kept(group: String, though: Ineligibility)
-  /// The group's databases have changed roles, or their roles conflict.
-  case primary(group: String, PrimaryNews)
-  /// A move of the group waits for a manual handover. Nil means that no move is waiting any more.
-  case movePending(group: String, PendingMove?)
-  /// Another node is seen to be the group's master.
-  case masterSeen(group: String, node: String, term: UInt64)
-  /// The group has had no master for longer than a takeover needs.
-  case vacant(group: String, for: Duration)
-  /// Split brain: both this node and the named one are master.
-  case rivalSeen(group: String, node: String)
-  /// A node whose heartbeats do not arrive still answers pings of the VIPs, so this node does not take over. `node`
-  /// names several nodes if the answers could come from any of them.
-  case heartbeatsBlocked(group: String, node: String)
-  /// An unknown host answers pings of a VIP, and this node has heard no peer since its start, so it does not take over.
-  case unknownHolder(group: String, HardwareAddress)
-  /// A master whose heartbeats were blocked has stopped answering pings of the VIPs.
-  case vipUnanswered(group: String, node: String, for: Duration)
-  /// A peer reported an implausibly high term, which is ignored. This is logged once per incarnation of the peer.
-  case termRefused(group: String, node: String, term: UInt64)
-  /// Another program removed a VIP, and the agent is adding it again.
-  case addressRepaired(group: String, VirtualAddress)
-  /// A host outside the cluster answers for one of the group's VIPs.
-  case addressClaimed(group: String, AddressConflict, yields: Bool)
-  /// A fault keeps this host from serving a VIP. Nil means that the fault has ended.
-  case addressFault(group: String, VirtualAddress, AddressFault?)
-  /// The `before-promote` hook refused the promotion or timed out.
-  case promotionRefused(group: String, cause: String)
-  /// Adding or removing VIPs failed.
-  case addressesFailed(group: String, String)
+  /// An event of the named group.
+  case group(String, GroupEvent)
   /// A peer was heard for the first time, or again.
   case peerAlive(node: String)
   case peerRestarted(node: String)
@@ -63,16 +18,6 @@ package enum Event: Hashable, Sendable {
   case peerLeft(node: String)
   /// A peer's guardian sent a death notice: the agent is gone, and its VIPs are released.
   case peerObituary(node: String)
-  /// A probe's verdict changed. `of` names the node whose service is probed, and is nil for the local service.
-  case probeChanged(group: String, probe: String, of: String?, isPassing: Bool, detail: String)
-  /// A probe's contribution to this node's priority has changed.
-  case probeWeighs(group: String, probe: String, weight: Int)
-  /// Another node that probes this node's service has reached a verdict.
-  case probeSeen(group: String, probe: String, by: String, verdict: ProbeVerdict)
-  /// The service has begun or ceased to turn the probe away while it serves its clients.
-  case serviceFull(group: String, probe: String, isFull: Bool)
-  /// The probe has failed on several masters in a row, so the next move waits.
-  case failureFollows(group: String, probe: String, masters: Int, wait: Duration)
   case linkChanged(interface: String, isUp: Bool, isMissing: Bool = false)
   case maintenance(on: Bool)
   /// The agent woke up late by this duration.
@@ -82,19 +27,79 @@ package enum Event: Hashable, Sendable {
   /// This node's timeout, which is the length of its lease, has changed.
   case timeoutChanged(TimeoutStatus)
   case leaseLost(LeaseLoss)
-  /// Failback is damped: this node has lost the group so often that it must stay healthy for the given time before it
-  /// asks for the group again.
-  case damped(group: String, losses: Int, for: Duration)
   /// Another node's configuration puts some of a group's VIPs into a group with a different name.
   case configurationsDisagree(Disagreement, node: String)
-  /// A group had to move to a node whose configuration lacks some of its VIPs. Both the old and the new master note it.
-  case addressesDropped(group: String, MissingAddresses, node: String)
   /// Another node may be using a different etcd cluster. Nil means that the doubt is resolved.
   case arbiterDisputed(ArbiterDispute?)
   /// A new configuration is in force.
   case reconfigured
   /// An internal invariant was violated, which is a bug in Baton.
   case defect(String)
+}
+
+package enum GroupEvent: Hashable, Sendable {
+  /// A group changed its state on this node.
+  case transition(from: GroupState, to: GroupState, term: UInt64, reason: Reason)
+  case handoverBegan(to: String, cause: HandoverCause)
+  /// A handover that this node began has failed, so the group has not moved.
+  case handoverFailed(to: String, cause: String)
+  /// The group was handed over, and its open connections have `limit` to finish on this host.
+  case drainBegan(to: String, limit: Duration)
+  /// The drain has ended. `finished` and `left` are the numbers of connections at the last count. Those left are reset
+  /// unless this node took the group back.
+  case drainEnded(DrainEnd, finished: Int, left: Int, after: Duration)
+  /// A group that has `drain` configured is handed over without draining, so its connections are reset.
+  case drainSkipped(cause: String)
+  /// Forwarding to draining nodes could not be set up, or has stopped working.
+  case forwardingFailed(cause: String)
+  /// A provisional takeover (ride-through) has begun or ended. `node` is the old master.
+  case rideThrough(node: String, RideThroughStep)
+  /// This node stays master although it is ineligible, because no live node is eligible.
+  case kept(though: Ineligibility)
+  /// The group's databases have changed roles, or their roles conflict.
+  case primary(PrimaryNews)
+  /// A move of the group waits for a manual handover. Nil means that no move is waiting any more.
+  case movePending(PendingMove?)
+  /// Another node is seen to be the group's master.
+  case masterSeen(node: String, term: UInt64)
+  /// The group has had no master for longer than a takeover needs.
+  case vacant(for: Duration)
+  /// Split brain: both this node and the named one are master.
+  case rivalSeen(node: String)
+  /// A node whose heartbeats do not arrive still answers pings of the VIPs, so this node does not take over. `node`
+  /// names several nodes if the answers could come from any of them.
+  case heartbeatsBlocked(node: String)
+  /// An unknown host answers pings of a VIP, and this node has heard no peer since its start, so it does not take over.
+  case unknownHolder(HardwareAddress)
+  /// A master whose heartbeats were blocked has stopped answering pings of the VIPs.
+  case vipUnanswered(node: String, for: Duration)
+  /// A peer reported an implausibly high term, which is ignored. This is logged once per incarnation of the peer.
+  case termRefused(node: String, term: UInt64)
+  /// Another program removed a VIP, and the agent is adding it again.
+  case addressRepaired(VirtualAddress)
+  /// A host outside the cluster answers for one of the group's VIPs.
+  case addressClaimed(AddressConflict, yields: Bool)
+  /// A fault keeps this host from serving a VIP. Nil means that the fault has ended.
+  case addressFault(VirtualAddress, AddressFault?)
+  /// The `before-promote` hook refused the promotion or timed out.
+  case promotionRefused(cause: String)
+  /// Adding or removing VIPs failed.
+  case addressesFailed(String)
+  /// A probe's verdict changed. `of` names the node whose service is probed, and is nil for the local service.
+  case probeChanged(probe: String, of: String?, isPassing: Bool, detail: String)
+  /// A probe's contribution to this node's priority has changed.
+  case probeWeighs(probe: String, weight: Int)
+  /// Another node that probes this node's service has reached a verdict.
+  case probeSeen(probe: String, by: String, verdict: ProbeVerdict)
+  /// The service has begun or ceased to turn the probe away while it serves its clients.
+  case serviceFull(probe: String, isFull: Bool)
+  /// The probe has failed on several masters in a row, so the next move waits.
+  case failureFollows(probe: String, masters: Int, wait: Duration)
+  /// Failback is damped: this node has lost the group so often that it must stay healthy for the given time before it
+  /// asks for the group again.
+  case damped(losses: Int, for: Duration)
+  /// A group had to move to a node whose configuration lacks some of its VIPs. Both the old and the new master note it.
+  case addressesDropped(MissingAddresses, node: String)
 }
 
 /// An event that concerns the primary and replica roles of a group's databases.

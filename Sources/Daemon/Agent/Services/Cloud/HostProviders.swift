@@ -39,7 +39,7 @@ final class HostProviders: HostService {
       service.noteMeeting(in: group)
       service.follow(group, role(in: group, driver))
     case .removeAddresses(let group, _, _): service.follow(group, role(in: group, driver))
-    case .journal(.rivalSeen(let group, _)): service.noteMeeting(in: WireID(name: group))
+    case .journal(.group(let group, .rivalSeen)): service.noteMeeting(in: WireID(name: group))
     // The peer may have been master while it was unreachable, and may no longer remember that.
     case .journal(.peerAlive), .journal(.peerRestarted): service.noteMeeting(in: nil)
     case .left: service.configure([:])

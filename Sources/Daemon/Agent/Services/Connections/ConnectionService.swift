@@ -58,7 +58,7 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
   func follow(_ effect: Effect) {
     if let notice = ConnectionNotice(effect) {
       post { $0.notices.append(notice) }
-    } else if case .journal(.drainEnded(let group, _, let finished, _, _)) = effect {
+    } else if case .journal(.group(let group, .drainEnded(_, let finished, _, _))) = effect {
       post { $0.drained[group, default: 0] += UInt64(clamping: finished) }
     } else if effect.changesPeers {
       noteChange()

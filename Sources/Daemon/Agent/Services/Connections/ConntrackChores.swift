@@ -33,7 +33,8 @@ struct ConntrackAgenda: Sendable {
     case .keepSockets(let name, false):
       for address in awaited.removeValue(forKey: WireID(name: name)) ?? [] { chores.moves[address] = .left }
     // A peer that is out of touch may carry the traffic, though the VIPs never leave this host.
-    case .journal(.peerDead), .journal(.peerAlive), .journal(.rivalSeen): if !held.isEmpty { chores.loosens = true }
+    case .journal(.peerDead), .journal(.peerAlive), .journal(.group(_, .rivalSeen)):
+      if !held.isEmpty { chores.loosens = true }
     default: break
     }
   }

@@ -57,7 +57,7 @@ final class Neighbours: HostService {
     kernel.announce(round.addresses, on: interfaces, isBrief: isBrief) { [journal] failure in
       guard let failure, !isBrief else { return }
       bound.execute {
-        journal.note(.addressesFailed(group: $0.settings(of: round.group)?.name ?? "\(round.group)", failure))
+        journal.note(.group($0.settings(of: round.group)?.name ?? "\(round.group)", .addressesFailed(failure)))
       }
     }
   }
