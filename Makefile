@@ -197,6 +197,12 @@ test-sweep: needs-build
 	etc/dev/build simulate
 	.build/release/simulate sweep $(OPTIONS)
 
+## Counts the lesser harms of several faults at once, and compares them with the manual's table.
+test-harms: needs-build
+	etc/dev/build simulate
+	.build/release/simulate harms >.build/harms.md || { cat .build/harms.md; exit 1; }
+	sed -n '/<!-- table: harms -->/,/^[A-Z]/ { /^|/p }' Docs/Design/Election.md | diff - .build/harms.md
+
 ## Rewrites the expected histories of all scenarios. Review them before you commit.
 golden:
 	$(SWIFT_BUILD) $(SIMULATE_FLAGS) --scratch-path .build-simulate --product simulate

@@ -88,8 +88,12 @@ package enum Command: Hashable, Sendable {
 
   /// Begins a fault. The first one begins the history that `judge` looks back on.
   case inflict(Fault, on: Victim)
-  /// Waits for the faults to end and the cluster to settle, and then judges the history by its properties.
-  case judge
+  /// Waits for the faults to end and the cluster to settle, and then judges the history by its properties. Unless it is
+  /// strict (`judge promises`), only the promises for several faults must be kept, and lesser harms are noted.
+  case judge(isStrict: Bool)
+  /// After a calm, waits for the promises for several faults and for the failback. An outage since the mark, or a wait
+  /// for the failback, that is longer than usual is noted as a lesser harm: `recover 1s 20s`.
+  case recover(usualOutage: Duration, usualFailback: Duration)
 
   /// Ends everything that is wrong, and has every agent run.
   case calm
@@ -252,9 +256,8 @@ package enum Command: Hashable, Sendable {
     case kept(group: Int)
     /// One host answers for each group, and if `best`, the one that should.
     case settled(best: Bool)
-    /// Since the mark, nobody answered for a group for at most this long at a stretch. `plusGrowth` adds as much as stalls
-    /// had lengthened the timeout, if the master lost power or restarted voters leave no majority.
-    case outage(group: Int, atMost: Duration, plusGrowth: Bool = false)
+    /// Since the mark, nobody answered for a group for at most this long at a stretch.
+    case outage(group: Int, atMost: Duration)
     /// The last hook that could have moved something to its host, `master` or `before-promote`, ran on this one.
     case hooked(group: Int, Int)
     /// No group has changed hands since the mark.
@@ -276,7 +279,7 @@ package enum Command: Hashable, Sendable {
       host
     case .reload(let host, _): host
     case .advance, .skip, .arbiter, .cut, .block, .heal, .weather, .connect, .calm, .mark, .expect, .await, .inflict,
-      .judge:
+      .judge, .recover:
       nil
     }
   }

@@ -96,7 +96,9 @@ extension Command {
     case "heal": .heal
     case "calm": .calm
     case "mark": .mark
-    case "judge": .judge
+    case "judge": .judge(isStrict: !words.take("promises"))
+    case "recover":
+      words.span().flatMap { outage in words.span().map { .recover(usualOutage: outage, usualFailback: $0) } }
     case "inflict": Fault(&words).flatMap { fault in Victim(&words).map { .inflict(fault, on: $0) } }
     case "connect": words.group().flatMap { group in words.span().map { .connect(group: group, $0) } }
     case "weather": weather(&words)
@@ -280,7 +282,7 @@ extension Command.Expectation {
     guard let group = words.group() else { return nil }
     if words.take("outage") {
       guard words.take("<="), let span = words.span() else { return nil }
-      self = .outage(group: group, atMost: span, plusGrowth: words.take("plus-growth"))
+      self = .outage(group: group, atMost: span)
       return
     }
     if words.take("unreachable") {

@@ -44,7 +44,8 @@ extension Command: CustomStringConvertible {
     case .port(let host, let trouble, let isOn): "port \(name(host)) \(trouble.rawValue) \(isOn ? "on" : "off")"
     case .heal: "heal"
     case .inflict(let fault, let victim): "inflict \(fault) on \(victim)"
-    case .judge: "judge"
+    case .judge(let isStrict): isStrict ? "judge" : "judge promises"
+    case .recover(let outage, let failback): "recover \(outage.spelled) \(failback.spelled)"
     case .arbiter(.cut(let host)): "arbiter cut \(name(host))"
     case .arbiter(.heal): "arbiter heal"
     case .arbiter(.slow(let span)): "arbiter slow \(span.spelled)"
@@ -121,8 +122,7 @@ extension Command.Expectation: CustomStringConvertible {
     case .resets(let group, let count): "\(Plan.groupName(group)) resets \(count)"
     case .kept(let group): "\(Plan.groupName(group)) kept"
     case .settled(let best): best ? "settled best" : "settled"
-    case .outage(let group, let span, let plusGrowth):
-      "\(Plan.groupName(group)) outage <= \(span.spelled)\(plusGrowth ? " plus-growth" : "")"
+    case .outage(let group, let span): "\(Plan.groupName(group)) outage <= \(span.spelled)"
     case .hooked(let group, let host): "\(Plan.groupName(group)) hooked \(Plan.names[host])"
     case .quiet: "quiet"
     }

@@ -25,7 +25,9 @@ enum HiccupDraw {
     if dice.chance(0.5) {
       scenario.commands += dice.pick(Situation.allCases, else: .steady).change(in: plan, rest: rest) ?? []
     }
-    scenario.commands += hiccup(in: plan, &dice) + [.judge]
+    scenario.commands += hiccup(in: plan, &dice)
+    let faults: Int = scenario.commands.count { if case .inflict = $0 { true } else { false } }
+    scenario.commands.append(.judge(isStrict: faults == 1))
   }
 
   private static func hiccup(in plan: Plan, _ dice: inout Dice) -> [Command] {

@@ -104,7 +104,7 @@ private struct Shrinker {
   }
 
   /// The names of the checks that report a failed expectation.
-  private static let expectations = ["Expectation", "I3", "Flapping"]
+  private static let expectations = ["Expectation", "I3", "Flapping", "Recovery"]
 
   private mutating func simplifyPlan() -> Bool {
     let simpler: [(inout Plan) -> Void] = [
@@ -168,7 +168,7 @@ extension Command {
   /// Whether the command changes something, as opposed to waiting or checking.
   fileprivate var isAction: Bool {
     switch self {
-    case .advance, .skip, .mark, .expect, .await, .judge: false
+    case .advance, .skip, .mark, .expect, .await, .judge, .recover: false
     default: true
     }
   }

@@ -312,10 +312,10 @@ package struct Swarm {
     add(.advance(dice.span(.zero...plan.interval.scaled(by: most)).rounded))
   }
 
-  /// The outage allowed once all faults are over: until the others are dead or heard, and once more for a reload that
+  /// The usual outage once all faults are over: until the others are dead or heard, and once more for a reload that
   /// changes the interval. If all hosts have just been refused, they try again within half a minute. An arbiter comes
   /// back in its own time.
-  private var longestOutage: Duration {
+  private var usualOutage: Duration {
     let mayBeRefused = plan.hasHooks || kinds.contains(.kernels) || kinds.contains(.traps)
     return Timing(interval: plan.interval * 2).detectionTime() * 2 + .milliseconds(500)
       + (mayBeRefused ? CoolDown.longestAlone : .zero) + (climate == .arbiter ? Arbiter.recovery : .zero)
@@ -325,17 +325,11 @@ package struct Swarm {
     add(.calm)
     add(.mark)
     if climate == .arbiter { add(.advance(Arbiter.recovery)) }
-    // An agent that is leaving takes 3 s at most, a starting agent listens, and each heartbeat may have to be said
-    // again. A node that was refused by its kernel or a hook is waited for besides.
     let asking: Duration = plan.hasHooks ? Plan.hookTimeout * 4 : .zero
-    add(.await(.settled(best: false), within: .seconds(6) + plan.interval * 20 + asking))
-    // Votes that a restart has orphaned or forgotten last for as long as the timeout had grown.
-    for group in 0..<plan.groups {
-      add(.expect(.outage(group: group, atMost: longestOutage + asking, plusGrowth: plan.hasQuorum)))
-    }
-    // Peers that refused are not asked again for ten seconds.
-    let patience = Duration.seconds(20) + plan.interval * 6 + plan.preemptDelay + asking * 2
-    add(.await(.settled(best: true), within: patience))
+    // Peers that refused are not asked again for ten seconds, and a failback may wait for two drains.
+    let failback: Duration =
+      .seconds(20) + plan.interval * 6 + plan.preemptDelay + (asking + (plan.drain ?? .zero)) * 2
+    add(.recover(usualOutage: usualOutage + asking, usualFailback: failback))
     // Failed probes take a few results to pass, and may move a group once more.
     add(.advance(plan.interval * 10 + (plan.hasProbes ? max(.seconds(2), plan.interval * 5) : .zero)))
     if let drain = plan.drain { add(.advance(drain)) }

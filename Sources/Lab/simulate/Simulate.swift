@@ -14,7 +14,7 @@ struct Simulate: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "simulate",
     abstract: "Lives through what can happen to a cluster, in virtual time.",
-    subcommands: [Seeds.self, Run.self, Sweep.self, RunVariants.self, Replay.self, Year.self],
+    subcommands: [Seeds.self, Run.self, Sweep.self, Harms.self, RunVariants.self, Replay.self, Year.self],
     defaultSubcommand: Seeds.self
   )
 }

@@ -2,16 +2,15 @@
 
 import ArgumentParser
 import Base
-import Dispatch
 import Simulation
-import Synchronization
 
 struct Sweep: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Runs every combination of setting, situation, fault and victim, and judges each history.",
     discussion: """
-      It fails if a history breaks a property and no exception excuses that, or if an exception excuses nothing. The \
-      first failure of each kind is printed as a scenario, which `simulate run` shows in detail.
+      It fails if one fault breaks a property, or several break a promise, and no exception excuses that, or if an \
+      exception excuses nothing. The first failure of each kind is printed as a scenario, which `simulate run` shows \
+      in detail.
       """
   )
 
@@ -62,17 +61,11 @@ struct Sweep: ParsableCommand {
   }
 
   private func sweep(_ combinations: [Combination], _ excuses: Exceptions) -> SweepReport {
-    let results = Mutex<[(findings: [Finding], violation: Violation?, fingerprint: UInt64)]>(
-      combinations.map { _ in ([], nil, 0) }
-    )
-    DispatchQueue.concurrentPerform(iterations: combinations.count) { [round] index in
-      let outcome: Outcome = combinations[index].run(round: round, exceptions: excuses)
-      results.withLock { $0[index] = (outcome.findings, outcome.violation, outcome.fingerprint) }
-    }
+    let outcomes: [Outcome] = combinations.mapInParallel { [round] in $0.run(round: round, exceptions: excuses) }
     var report = SweepReport(excuses)
-    for (combination, result) in zip(combinations, results.withLock { $0 }) {
-      report.add(result.findings, result.violation, of: combination)
-      fingerprints.show(result.fingerprint, of: "\(combination)")
+    for (combination, outcome) in zip(combinations, outcomes) {
+      report.add(outcome, of: combination)
+      fingerprints.show(outcome.fingerprint, of: "\(combination)")
     }
     return report
   }

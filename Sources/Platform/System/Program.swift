@@ -28,7 +28,7 @@ package struct Program: Sendable {
   /// Memory without a name that agent and guardian hand to each other, so that it outlives either; nil when there is none.
   package let memory: Int32?
   /// A socket that agent and guardian hand to each other and never use: the helper that was started with the other end sees it
-  /// hang up when both are gone. Nil when the helper is another service's, or was started by release 0.1.0.
+  /// hang up when both are gone. Nil when the helper is another service's.
   private let lifeline: Int32?
 
   /// - Parameters:

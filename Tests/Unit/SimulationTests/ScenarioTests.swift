@@ -57,7 +57,11 @@ extension Scenario {
   /// Whether a debug build runs it in about a second: it takes a millisecond for each heartbeat.
   var isShort: Bool {
     let time: Duration = commands.reduce(.zero) { sum, command in
-      if case .advance(let span) = command { sum + span } else { sum + (command == .judge ? .seconds(20) : .zero) }
+      switch command {
+      case .advance(let span): sum + span
+      case .judge: sum + .seconds(20)
+      default: sum
+      }
     }
     let routes: Int = plan.nodes * (plan.nodes - 1) * plan.paths
     return time / plan.interval * Double(routes * (1 + plan.groups / 10)) <= 800

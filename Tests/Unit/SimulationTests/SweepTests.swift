@@ -53,11 +53,9 @@ struct SweepTests {
 
   @Test(arguments: [
     ("connection-lost", "stall|cut master no-ride-through !long", true),
-    ("connection-lost", "stall; master", false),
     ("place-lost", "stall master", false),
     ("connection-lost", "stall standby", false),
     ("connection-lost", "stall !master", false),
-    ("connection-lost", "stall; cut", false),
   ])
   func `an exception excuses its symptoms in its circumstances`(finds: String, when: String, isExcused: Bool) throws {
     let entry = "fault some\n why It is so.\n finds \(finds)\n at-most 2 moves\n when \(when)"
@@ -83,6 +81,7 @@ struct SweepTests {
     ("fault x\n finds unserved\n at-most 1s\n when cut", 1), ("fault x\n at-most soon", 2),
     ("fault x\n why No bound.\n finds unserved\n when cut", 1),
     ("fault x\n why An outage is a time.\n finds unserved\n at-most 2 moves\n when cut", 1),
+    ("fault x\n why That is a lesser harm.\n finds connection-lost\n at-most 2 moves\n when cut; stall", 1),
   ])
   func `a mistake in the exceptions is named with its line`(text: String, line: Int) {
     #expect { try Exceptions(parsing: text) } throws: { ($0 as? ScenarioError)?.line == line }
@@ -93,7 +92,7 @@ struct SweepTests {
     let text = "fault first\(entry)fault covered\(entry)fault rare\(entry) needs pairs\nfault odd\(entry) needs seeds"
     let outcome = try Self.outcome(Self.withoutRideThrough, "inflict stall 1s on master", text)
     var report = SweepReport(try Exceptions(parsing: text))
-    report.add(outcome.findings, outcome.violation, of: try #require(Combination.singles().first))
+    report.add(outcome, of: try #require(Combination.singles().first))
     #expect(report.excused.map(\.count) == [1, 0, 0, 0] && report.failures.isEmpty)
     #expect(report.unused(withPairs: false).map(\.name) == ["covered"])
     #expect(report.unused(withPairs: true).map(\.name) == ["covered", "rare"])

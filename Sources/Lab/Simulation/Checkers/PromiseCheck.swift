@@ -32,10 +32,6 @@ final class PromiseCheck {
   /// The outages of each group since the mark: the longest, and since when nobody answers.
   private var longestOutage: [Int64] = []
   private var silentSince: [Int64?] = []
-  /// When a master of each group last lost power.
-  private var powerLostAt: [Int: Int64] = [:]
-  /// Whether restarted voters left no majority at the mark.
-  private var lackedVoters: Bool = false
   /// When it last changed who answers for some group.
   private(set) var lastMove: Int64 = .min
   private(set) var mark: Int64 = 0
@@ -85,20 +81,6 @@ final class PromiseCheck {
   func setMark(_ world: World) {
     mark = world.now
     longestOutage = longestOutage.map { _ in 0 }
-    let voters: Int = world.hosts.count + (world.plan.arbiterLoss == nil ? 0 : 1)
-    lackedVoters = world.hosts.count { world.mayVote($0) == false } * 2 >= voters
-  }
-
-  func masterLostPower(_ groups: some Sequence<Int>, _ world: World) {
-    for group in groups { powerLostAt[group] = world.now }
-  }
-
-  /// By how much stalls had lengthened the timeout when a group's master lost power or its voters restarted, less what
-  /// has passed by the mark.
-  func growth(of group: Int, _ world: World) -> Duration {
-    guard let loss = lackedVoters ? mark : powerLostAt[group] else { return .zero }
-    let growth: Duration = world.checks.wire.patience(in: loss - AdaptiveTimeout.longest.nanoseconds...loss, world)
-    return max(growth - .nanoseconds(max(mark - loss, 0)), .zero)
   }
 
   /// The longest time since the mark in which no host answered for a group.

@@ -22,47 +22,40 @@ struct Availability {
       + .milliseconds(50)
   }
 
-  var findings: [Finding?] { [unserved, deadService, overlap] }
+  var findings: [Finding?] { unserved + deadService + [overlap] }
 
-  private var unserved: Finding? {
-    let outages: [ClosedRange<Int64>] = group.stretches(until: world.now) { $0.server == nil }
-    let delays: [Delay] = outages.compactMap { outage in
-      delay(in: outage, isHealthNeeded: world.plan.whenAllFail == .drop) { $0.candidates.contains($1) }
-    }
-    return delays.max { $0.excess < $1.excess }.map {
-      Finding(.unserved, "nobody serves \(group.name) \($0.text), though a host could", for: $0.excess)
+  private var unserved: [Finding?] {
+    group.stretches(until: world.now) { $0.server == nil }.map { outage in
+      delay(.unserved, in: outage, isHealthNeeded: world.plan.whenAllFail == .drop) { $0.candidates.contains($1) }
     }
   }
 
-  private var deadService: Finding? {
-    let delays: [Delay] = world.hosts.indices.flatMap { host in
-      group.stretches(until: world.now) { $0.services[host] != .well }.compactMap { failure in
+  private var deadService: [Finding?] {
+    world.hosts.indices.flatMap { host in
+      group.stretches(until: world.now) { $0.services[host] != .well }.map { failure in
         let verdict: Int64 = min(max(verdictAt(host, in: failure), failure.lowerBound), failure.upperBound)
-        return delay(in: verdict...failure.upperBound, isHealthNeeded: true) {
+        return delay(.deadService, in: verdict...failure.upperBound, isHealthNeeded: true) {
           $0.server == host && $0.candidates.contains($1) && $0.isHealthy($1)
         }
       }
     }
-    return delays.max { $0.excess < $1.excess }.map {
-      Finding(
-        .deadService,
-        "a failed service has \(group.name) \($0.text), though a healthy host could",
-        for: $0.excess
-      )
-    }
   }
 
-  /// By how much clients waited longer than the printed bound, and when.
-  private typealias Delay = (excess: Duration, text: String)
-
+  /// Finds by how much clients waited longer than the printed bound.
+  ///
   /// Adds up the times in which each host could have helped. A further fault starts no clock again, and a host that
   /// returns several times is waited for once.
-  private func delay(in period: ClosedRange<Int64>, isHealthNeeded: Bool, couldHelp: (Moment, Int) -> Bool) -> Delay? {
+  private func delay(
+    _ symptom: Finding.Symptom,
+    in period: ClosedRange<Int64>,
+    isHealthNeeded: Bool,
+    couldHelp: (Moment, Int) -> Bool
+  ) -> Finding? {
     guard period.length > takeover else { return nil }
     // The detection time is proportional to the timeout.
     let factor: Double = world.timing.detectionTime() / world.timing.lease
     let bound: Duration = takeover + world.checks.wire.patience(in: period, world).scaled(by: factor)
-    let delays: [Delay] = world.hosts.indices.compactMap { host in
+    let delays: [Finding] = world.hosts.indices.compactMap { host in
       let chances: [ClosedRange<Int64>] = group.stretches(until: world.now) { couldHelp($0, host) }
         .filter { $0.overlaps(period) }.map { $0.clamped(to: period) }
       let waits: [Duration] = chances.map { chance in
@@ -75,9 +68,16 @@ struct Availability {
       let excess: Duration = chances.map(\.length).reduce(.zero, +) - granted - bound
       guard excess > .zero, let first = chances.first, let last = chances.last else { return nil }
       let isEndless: Bool = period.upperBound == world.now && group.isNeglected(until: world.now)
-      return (isEndless ? Extent.forever : excess, "from \(first.lowerBound.inSeconds) to \(last.upperBound.inSeconds)")
+      let time: String = "from \(first.lowerBound.inSeconds) to \(last.upperBound.inSeconds)"
+      let text: String =
+        symptom == .unserved
+        ? "nobody serves \(group.name) \(time), though a host could"
+        : "a failed service has \(group.name) \(time), though a healthy host could"
+      var finding = Finding(symptom, text, for: isEndless ? Extent.forever : excess)
+      finding.end = isEndless ? .max : last.upperBound
+      return finding
     }
-    return delays.max { $0.excess < $1.excess }
+    return delays.max { !$0.extent.covers($1.extent) }
   }
 
   /// A host that has just returned listens, sits out its hold-down and waits for its first verdict.

@@ -8,11 +8,6 @@ extension Incident {
     let members: [Int] = plan.members
     let drainers: [Int] = world.draining(group: group.index)
     let unhealthy: Int = members.count { world.hosts[$0].service(of: group.index, at: world.now) != .well }
-    let recently: Int64 = world.now - Duration.seconds(1).nanoseconds
-    let recent: [Incident] =
-      world.judge.history?.incidents.filter { $0.order == nil && !$0.kind.isHarmless && $0.ended ?? .max > recently }
-      ?? []
-    let unheard: Range<Int64> = world.now..<world.now + (fault.span + plan.interval).nanoseconds
     let victims: [Int] = world.judge.history?.incidents.map(\.host) ?? []
     let grace: Duration = Plan.hookGrace + plan.reportLag
     let end: Int64 = world.now + fault.span.nanoseconds
@@ -27,11 +22,6 @@ extension Incident {
       .network: kind.port != nil,
       .probed: kind.failsProbe,
       .afterHook: world.judge.hooks.contains { $0.host == host && world.now <= $0.time.upperBound + grace.nanoseconds },
-      .overlapping: recent.contains { $0.host != host },
-      .pastRideThrough: recent.contains {
-        $0.host != host && unheard.contains($0.began + GroupSettings.defaultRideThrough.nanoseconds)
-      },
-      .relapse: recent.contains { $0.host == host },
       .atLeaseEnd: gateCloses ?? .max <= end,
       .master: host == group.lastServer,
       .standby: host != group.lastServer && members.contains(host),

@@ -22,9 +22,10 @@ package struct Exceptions: Sendable {
 
     package var description: String { "\(kind == .limit ? "limit" : "known fault") \(name)" }
 
+    /// A condition on several faults is there for a broken promise, and must not keep a lesser harm from being counted.
     func excuses(_ finding: Finding) -> Bool {
       symptoms.contains(finding.symptom) && bound.covers(finding.extent)
-        && conditions.contains { Self.holds($0[...], for: finding.faults) }
+        && conditions.contains { ($0.count == 1 || finding.harm == nil) && Self.holds($0[...], for: finding.faults) }
     }
 
     private static func holds(_ clauses: ArraySlice<Clause>, for faults: [[Set<Circumstance>]]) -> Bool {
@@ -62,6 +63,11 @@ package struct Exceptions: Sendable {
       default: return "expected `why`, `manual`, `finds`, `at-most`, `when`, `needs pairs` or `needs seeds`"
       }
       return nil
+    }
+
+    /// Whether it names several faults, and a symptom that breaks no promise however long it lasts.
+    fileprivate var namesLesserHarm: Bool {
+      conditions.contains { $0.count > 1 } && symptoms.contains { Harm($0).map { $0 != .lateTakeover } ?? false }
     }
 
     fileprivate var isComplete: Bool {
@@ -127,6 +133,10 @@ package struct Exceptions: Sendable {
       let problem: String =
         "an entry needs a name, `why`, `finds`, `when` and `at-most` in the units of its symptoms; "
         + "a limit, unlike a fault, also needs `manual`"
+      throw ScenarioError(line: line, text: "\(entry)", problem: problem)
+    }
+    for (entry, line) in zip(entries, heads) where entry.namesLesserHarm {
+      let problem: String = "several faults need an entry only for a broken promise; `simulate harms` counts the rest"
       throw ScenarioError(line: line, text: "\(entry)", problem: problem)
     }
   }

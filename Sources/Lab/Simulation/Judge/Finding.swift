@@ -21,10 +21,11 @@ package struct Finding: Hashable, Sendable, CustomStringConvertible {
     case twoWithoutPartition = "two-without-partition"
     case notOne = "not-one"
     case notBest = "not-best"
+    case lateFailback = "late-failback"
 
     /// Whether its extent is a time. Otherwise it is the number of moves in the history.
     var isTimed: Bool {
-      [.unserved, .deadService, .falseOutage, .twoDespiteQuorum, .twoWithoutPartition].contains(self)
+      [.unserved, .deadService, .falseOutage, .twoDespiteQuorum, .twoWithoutPartition, .lateFailback].contains(self)
     }
 
     package var property: String {
@@ -37,7 +38,7 @@ package struct Finding: Hashable, Sendable, CustomStringConvertible {
       case .wrongCause, .falseOutage, .falseSplitBrain: "Truthful"
       case .twoDespiteQuorum: "I1"
       case .twoWithoutPartition: "I2"
-      case .notOne, .notBest: "I3"
+      case .notOne, .notBest, .lateFailback: "I3"
       }
     }
   }
@@ -47,6 +48,10 @@ package struct Finding: Hashable, Sendable, CustomStringConvertible {
   package internal(set) var extent: Extent
   /// The circumstances of each of the history's faults, on each host and at each repetition.
   var faults: [[Set<Circumstance>]] = []
+  /// Until when clients were neglected, if they were.
+  var end: Int64 = .min
+  /// Nil unless it is a lesser harm of several faults.
+  package internal(set) var harm: Harm?
   /// The positions of the exceptions that excuse it.
   package internal(set) var excuses: [Int] = []
 
@@ -78,12 +83,6 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case network, probed
     /// It begins while a hook runs on its host, or within 3 s after one.
     case afterHook = "after-hook"
-    /// It begins while another host still has a fault of its own, or has only just recovered.
-    case overlapping
-    /// The ride-through for another host's fault runs out while it lasts.
-    case pastRideThrough = "past-ride-through"
-    /// It begins while the same host still has an earlier fault, or has only just recovered.
-    case relapse
     /// It ends in the two ticks by which the kernel's lease may end before the agent's.
     case atLeaseEnd = "at-lease-end"
     // Its victim. With `shared`, all hosts have the fault.

@@ -10,14 +10,16 @@ final class History {
   let began: Int64
   private(set) var incidents: [Incident] = []
   private(set) var groups: [GroupHistory]
-  /// When a hook last started.
-  var lastHook: Int64 = .min
+  var hookStarts: [Int64] = []
 
   init(_ world: World) {
     began = world.now
     let report: ConfigurationReport? = try? ConfigurationReport(world.plan.configuration(of: 0))
     groups = (report?.groups ?? []).enumerated().map { GroupHistory($0, printed: $1, world) }
   }
+
+  /// When the last fault ended, or began if it lasts.
+  var lastFault: Int64 { incidents.map { $0.ended ?? $0.began }.max() ?? began }
 
   func look(_ world: World) { for index in groups.indices { groups[index].look(world) } }
 

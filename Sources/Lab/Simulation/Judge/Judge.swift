@@ -2,6 +2,7 @@
 // says of itself excuses nothing. Docs/Design/Testing.md, "The sweep", states the properties.
 
 import Base
+import Election
 
 /// Records a history, and finds what it breaks.
 final class Judge {
@@ -44,7 +45,7 @@ final class Judge {
     look(world)
   }
 
-  func conclude(_ world: World) {
+  func conclude(isStrict: Bool, _ world: World) {
     guard let history else { return world.violate("Judge", "no fault was inflicted") }
     run(world, upTo: .seconds(600)) { world.injector.pending == 0 }
     guard world.injector.pending == 0 else { return world.violate("Judge", "a fault does not end") }
@@ -53,21 +54,58 @@ final class Judge {
     let deadline: Int64 = settled + damping(in: history).nanoseconds
     let quiet: Duration = Self.quiet + world.restartTime
     world.run(for: max(delays + .seconds(1), quiet))
-    run(world, upTo: .nanoseconds(deadline - world.now) + quiet) {
-      history.groups.allSatisfy { Rest(of: $0, world).hasLasted(quiet, history) }
+    let promised: Int64 = history.lastFault + world.plan.recoveryTime.nanoseconds
+    if isStrict {
+      awaitRest(until: deadline, quiet: quiet, history, world)
+    } else {
+      awaitRecovery(until: promised, quiet: quiet, history, world)
     }
     run(world, upTo: Self.patience) { !history.groups.contains { $0.isNeglected(until: world.now) } }
     guard world.violation == nil else { return }
     for group in history.groups {
+      let rest = Rest(of: group, history, world)
+      let unrest: [Finding?] =
+        isStrict
+        ? rest.findings(quietSince: deadline)
+        : rest.findings(quietSince: promised, failbackDueAt: deadline, quiet: quiet)
       let found: [Finding?] =
         Availability(of: group, history, world).findings
-        + Placement(of: group, history, until: min(settled, world.now), world).findings
-        + Rest(of: group, world).findings(quietSince: deadline, history)
+        + Placement(of: group, history, until: min(settled, world.now), world).findings + unrest
         + Truthfulness(of: group, history, world).findings
-      for finding in found.compactMap(\.self) { report(finding, of: group, history, world) }
+      for var finding in found.compactMap(\.self) {
+        if !isStrict, finding.end <= promised { finding.harm = Harm(finding.symptom) }
+        report(finding, of: group, history, world)
+      }
     }
     (self.history, world.clients.watched) = (nil, [])
-    if let finding = findings.first(where: \.excuses.isEmpty) { world.violate(finding.symptom.property, "\(finding)") }
+    guard let finding = findings.first(where: { $0.harm == nil && $0.excuses.isEmpty }) else { return }
+    world.violate(finding.symptom.property, "\(finding)")
+  }
+
+  /// Records a lesser harm of faults that were not inflicted, such as a seed's.
+  func noteHarm(_ found: Finding, _ world: World) {
+    var finding: Finding = found
+    finding.harm = Harm(finding.symptom)
+    record(finding, world)
+  }
+
+  private func awaitRest(until deadline: Int64, quiet: Duration, _ history: History, _ world: World) {
+    run(world, upTo: .nanoseconds(deadline - world.now) + quiet) {
+      history.groups.map { Rest(of: $0, history, world) }.allSatisfy { $0.hasLasted(quiet) && $0.hungClient == nil }
+    }
+  }
+
+  /// Waits for clients until just after the promised time, and for a failback as long as damping can delay it.
+  /// Any other move after that time ends the wait.
+  private func awaitRecovery(until promised: Int64, quiet: Duration, _ history: History, _ world: World) {
+    run(world, upTo: .nanoseconds(promised - world.now) + Damping.longest + quiet) {
+      history.groups.allSatisfy { group in
+        let rest = Rest(of: group, history, world)
+        if rest.move(after: promised, allowsFailback: true) != nil { return true }
+        let isOverdue: Bool = world.now > promised + quiet.nanoseconds
+        return rest.hasLasted(quiet) && (isOverdue || rest.hungClient == nil && !group.isNeglected(until: world.now))
+      }
+    }
   }
 
   /// The longest time for which the manual lets a failback be damped, if each fault has cost its victim the group.
@@ -87,9 +125,14 @@ final class Judge {
     // A fault on a host that is off makes no incident, but the settings can break a property by themselves.
     if finding.faults.isEmpty { finding.faults = [[world.circumstances(of: group)]] }
     finding.excuses = exceptions.entries.indices.filter { exceptions.entries[$0].excuses(finding) }
+    record(finding, world)
+  }
+
+  private func record(_ finding: Finding, _ world: World) {
     findings.append(finding)
-    let excuse: String = finding.excuses.first.map { " (\(exceptions.entries[$0]))" } ?? ""
-    world.transcript.note("\(finding)\(excuse)", at: "??", world.now)
+    let excuse: String? =
+      finding.excuses.first.map { "\(exceptions.entries[$0])" } ?? finding.harm.map { _ in "lesser harm" }
+    world.transcript.note("\(finding)\(excuse.map { " (\($0))" } ?? "")", at: "??", world.now)
   }
 
   private func run(_ world: World, upTo span: Duration, until isDone: () -> Bool) {

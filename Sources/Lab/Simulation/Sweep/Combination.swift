@@ -35,6 +35,9 @@ package struct Combination: Sendable, CustomStringConvertible {
     [.power, .mute, .deaf, .deadPort, .crash, .hang, .secondProbe].map { Fault(lasting: $0) }
     + [.crash, .hang, .errors].map { Fault(lasting: $0, withStalls: true) }
 
+  /// A ride-through follows a stall, which is a fault too.
+  var hasSeveralFaults: Bool { blows.count > 1 || situation == .rideThrough }
+
   /// Whether it belongs to the fixed sample of one combination in so many.
   package func isInSample(oneIn count: Int) -> Bool { (fnv1a(description.utf8) >> 16).isMultiple(of: UInt64(count)) }
 
@@ -149,7 +152,7 @@ package struct Combination: Sendable, CustomStringConvertible {
       if blow.delay > .zero { scenario.commands.append(.advance(blow.delay)) }
       scenario.commands.append(.inflict(blow.fault, on: .role(blow.victim)))
     }
-    scenario.commands.append(.judge)
+    scenario.commands.append(.judge(isStrict: !hasSeveralFaults))
     return scenario
   }
 }

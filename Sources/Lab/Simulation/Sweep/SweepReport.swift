@@ -27,8 +27,9 @@ package struct SweepReport: Sendable {
     excused = exceptions.entries.map { _ in Excused() }
   }
 
-  package mutating func add(_ findings: [Finding], _ violation: Violation?, of combination: Combination) {
+  package mutating func add(_ outcome: Outcome, of combination: Combination) {
     histories += 1
+    let findings: [Finding] = outcome.findings.filter { $0.harm == nil }
     // Only the first exception that fits counts, so that one which another covers shows as unused.
     for index in Set(findings.compactMap(\.excuses.first)) {
       excused[index].count += 1
@@ -37,7 +38,7 @@ package struct SweepReport: Sendable {
     }
     let open: [Finding] = findings.filter(\.excuses.isEmpty)
     failures += open.map { Failure(combination: combination, kind: $0.symptom.rawValue, text: $0.details) }
-    if open.isEmpty, let violation {
+    if open.isEmpty, let violation = outcome.violation {
       failures.append(Failure(combination: combination, kind: violation.check, text: violation.text))
     }
   }

@@ -25,7 +25,8 @@ extension World {
       if let (check, text) = complaint(expectation) { violate(check, text) }
       return
     case .await(let expectation, let span): return wait(for: expectation, within: span)
-    case .judge: return judge.conclude(self)
+    case .judge(let isStrict): return judge.conclude(isStrict: isStrict, self)
+    case .recover(let outage, let failback): return recover(usualOutage: outage, usualFailback: failback)
     default: break
     }
     remark("\(command)")

@@ -26,6 +26,22 @@ extension World {
     }
   }
 
+  /// Waits until one host serves each group, and then until it is the best one.
+  func recover(usualOutage: Duration, usualFailback: Duration) {
+    wait(for: .settled(best: false), within: plan.recoveryTime)
+    for group in 0..<plan.groups {
+      let outage: Duration = checks.promises.outage(of: group, self)
+      let text: String = "nobody answers for \(Plan.groupName(group)) for \(outage.readable) after the last fault"
+      if outage > plan.recoveryTime { return violate("Recovery", text) }
+      if outage > usualOutage { judge.noteHarm(Finding(.unserved, text, for: outage - usualOutage), self) }
+    }
+    let start: Int64 = now
+    wait(for: .settled(best: true), within: plan.recoveryTime)
+    guard violation == nil, now - start > usualFailback.nanoseconds else { return }
+    let time: Duration = .nanoseconds(now - checks.promises.mark)
+    judge.noteHarm(Finding(.lateFailback, "the groups are in their places only at \(now.inSeconds)", for: time), self)
+  }
+
   /// The longest time by which repeated losses delay a failback.
   var dampingTime: Duration {
     hosts.flatMap { host in (host.agent?.node.groups ?? []).map { $0.dampingTime(at: host.clock.time(at: now)) } }.max()
@@ -67,11 +83,10 @@ extension World {
       let complaint = (0..<plan.groups).lazy.compactMap { self.unsettledReason($0, best: best) }.first
       return (complaint ?? complaintOfLeftovers()).map { ("I3", $0) }
     // A reload may have removed it.
-    case .outage(let group, _, _) where group >= plan.groups: return nil
-    case .outage(let group, let most, let plusGrowth):
+    case .outage(let group, _) where group >= plan.groups: return nil
+    case .outage(let group, let most):
       let outage = checks.promises.outage(of: group, self)
-      let growth: Duration = plusGrowth ? checks.promises.growth(of: group, self) : .zero
-      return outage <= most + growth ? nil : ("Expectation", "\(expectation), but it was \(outage.readable)")
+      return outage <= most ? nil : ("Expectation", "\(expectation), but it was \(outage.readable)")
     case .hooked(let group, let wanted):
       let found: [Int] = checks.nodes.lastHooked[WireID(name: Plan.groupName(group))].map { [$0] } ?? []
       return found == [wanted] ? nil : ("Expectation", "\(expectation), but it is \(names(found))")

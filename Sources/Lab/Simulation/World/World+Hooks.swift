@@ -8,7 +8,7 @@ extension World {
   /// Runs a hook that is waited for.
   func runHook(_ hook: Hook, _ group: WireID, _ operation: UInt64, _ host: Int) {
     note("\(name(of: group)): runs \(hook.rawValue)", of: host)
-    judge.history?.lastHook = now
+    judge.history?.hookStarts.append(now)
     guard let incarnation = hosts[host].agent?.incarnation else { return }
     let (span, refusal): (Duration, String?) =
       switch hosts[host].hooks {
@@ -29,7 +29,7 @@ extension World {
   /// Runs a hook that nobody waits for. It takes as long as a hook of its host may.
   func notifyHook(of change: Transition, _ group: WireID, _ host: Int) {
     note("\(name(of: group)): notifies the hook of \(change.from) → \(change.to)", of: host)
-    judge.history?.lastHook = now
+    judge.history?.hookStarts.append(now)
     guard let incarnation = hosts[host].agent?.incarnation, let hook = change.hook, hook != .conflict else { return }
     let span: Duration =
       switch hosts[host].hooks {

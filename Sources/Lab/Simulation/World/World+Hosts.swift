@@ -57,7 +57,6 @@ extension World {
     guard hosts[host].isPowered else { return }
     (hosts[host].isPowered, hosts[host].lastBootID) = (false, nil)
     hosts[host].heldAtPowerOff = groups(of: host, where: \.needsLease)
-    checks.promises.masterLostPower(hosts[host].heldAtPowerOff, self)
     (hosts[host].isAsleep, hosts[host].hooksEnd) = (false, now)
     hosts[host].clock.goOn(at: now)
     hosts[host].agent = nil

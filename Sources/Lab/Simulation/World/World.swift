@@ -73,7 +73,8 @@ package final class World {
     keepsLines: Bool = false,
     exceptions: Exceptions = .standard
   ) throws(ConfigurationErrors) {
-    judge = Judge(exceptions, isExpected: scenario.commands.contains(.judge))
+    let isJudged: Bool = scenario.commands.contains { if case .judge = $0 { true } else { false } }
+    judge = Judge(exceptions, isExpected: isJudged)
     self.scenario = scenario
     plan = scenario.plan
     intervals = plan.interval...plan.interval
