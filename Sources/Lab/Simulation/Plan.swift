@@ -62,8 +62,8 @@ package struct Plan: Hashable, Sendable {
   package var isRouted: Bool = false
   /// How many routers each host has a session with.
   package var routers: Int = 1
-  /// The hosts of a release that neither sends nor reads the count of sessions.
-  package var earlier: [Int] = []
+  /// The hosts that neither send nor read the count of sessions, as with a file that lacks the group's `bgp`.
+  package var uncounted: [Int] = []
   /// Whether every healthy host serves; it needs `isRouted`.
   package var isAnycast: Bool = false
   /// The hosts that get a group only by a manual handover.

@@ -85,7 +85,7 @@ package struct Scenario: Hashable, Sendable {
     case "drain": plan.drain = words.span() ?? plan.drain
     case "bgp": plan.isRouted = words.isOn() ?? plan.isRouted
     case "routers": plan.routers = max(words.number() ?? plan.routers, 1)
-    case "earlier": plan.earlier = words.hosts()
+    case "uncounted": plan.uncounted = words.hosts()
     case "anycast": plan.isAnycast = words.isOn() ?? plan.isAnycast
     case "manual": plan.manual = words.hosts()
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
@@ -135,7 +135,9 @@ package struct Scenario: Hashable, Sendable {
     if let drain = plan.drain { lines.append("drain \(drain.spelled)") }
     if plan.isRouted { lines.append("bgp on") }
     if plan.routers != standard.routers { lines.append("routers \(plan.routers)") }
-    if !plan.earlier.isEmpty { lines.append("earlier " + plan.earlier.map { Plan.names[$0] }.joined(separator: " ")) }
+    if !plan.uncounted.isEmpty {
+      lines.append("uncounted " + plan.uncounted.map { Plan.names[$0] }.joined(separator: " "))
+    }
     if plan.isAnycast { lines.append("anycast on") }
     if !plan.manual.isEmpty { lines.append("manual " + plan.manual.map { Plan.names[$0] }.joined(separator: " ")) }
     if plan.hasProbes { lines.append("probes on") }

@@ -29,7 +29,7 @@ package struct Swarm {
     case drain
     /// As ordinary, with anycast groups behind routers, which may change their mode.
     case anycast
-    /// As ordinary, with a group behind routers whose sessions fail, and hosts of an earlier release.
+    /// As ordinary, with a group behind routers whose sessions fail, and hosts that do not count them.
     case routed
     /// As ordinary, with a group that follows databases which are promoted, demoted and restarted.
     case primary

@@ -8,7 +8,7 @@ final class RivalCheck {
   private var winners: [GroupOnHost: String] = [:]
 
   func noted(_ event: Event, _ host: Int, _ world: World) {
-    guard world.plan.isRouted, world.plan.earlier.isEmpty, world.checks.promises.mark > 0,
+    guard world.plan.isRouted, world.plan.uncounted.isEmpty, world.checks.promises.mark > 0,
       !world.checks.anycast.isInPlay,
       case .group(let name, .transition(_, let state, _, let reason)) = event, let group = world.plan.position(of: name)
     else { return }

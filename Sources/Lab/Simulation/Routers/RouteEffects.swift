@@ -41,9 +41,9 @@ extension World {
     look()
   }
 
-  /// A heartbeat as it is understood on a route. A node that hears no count of sessions acts as an earlier release does.
+  /// A heartbeat as it is understood on a route.
   func understood(_ heartbeat: Heartbeat, on route: DirectedPath) -> Heartbeat {
-    guard plan.earlier.contains(route.from) || plan.earlier.contains(route.to) else { return heartbeat }
+    guard plan.uncounted.contains(route.from) || plan.uncounted.contains(route.to) else { return heartbeat }
     var plain: Heartbeat = heartbeat
     for index in plain.groups.indices { plain.groups[index].bgpSessions = nil }
     return plain

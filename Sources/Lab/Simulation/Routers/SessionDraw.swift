@@ -47,7 +47,7 @@ struct SessionDraw {
 
   private mutating func mix() {
     scenario.plan.routers = dice.pick([1, 2, 2, 3], else: 2)
-    if dice.chance(0.25) { scenario.plan.earlier = [dice.number(0...plan.nodes - 1)] }
+    if dice.chance(0.25) { scenario.plan.uncounted = [dice.number(0...plan.nodes - 1)] }
     for _ in 0..<dice.number(1...6) {
       let change: Command = .session(dice.number(0...plan.nodes - 1), isUp: dice.chance(0.35), router: pickRouter())
       let longest: Duration = dice.pick([.milliseconds(2), .milliseconds(300), .seconds(8)], else: .zero)
@@ -90,7 +90,7 @@ struct SessionDraw {
   private mutating func addLoss() {
     let router: Int? = pickRouter()
     add(.session(0, isUp: false, router: router), .advance(.seconds(router == nil ? 1 : 7)))
-    add(.expect(.routed(group: 0, router == nil || plan.earlier.isEmpty ? [1] : [0])), .mark)
+    add(.expect(.routed(group: 0, router == nil || plan.uncounted.isEmpty ? [1] : [0])), .mark)
     flap(router, down: .seconds(8), up: .seconds(8))
     add(.expect(.quiet))
   }
@@ -113,7 +113,7 @@ struct SessionDraw {
     split()
     for host in winner == 0 ? others : [0] { add(.session(host, isUp: false, router: router)) }
     add(.advance(.milliseconds(10)), .mark, .heal, .advance(settling))
-    guard plan.earlier.isEmpty else { return }
+    guard plan.uncounted.isEmpty else { return }
     add(.expect(.routed(group: 0, [winner])), .expect(.outage(group: 0, atMost: .zero)))
   }
 
