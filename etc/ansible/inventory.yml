@@ -6,7 +6,7 @@ baton:
     beta:
       ansible_host: 192.0.2.12
   vars:
-    baton_package: baton_0.5.0_amd64.deb
+    baton_package: baton_0.6.0_amd64.deb
     # What /etc/baton/baton.yaml says. The role adds the nodes and the key file.
     baton_configuration:
       cluster: web

@@ -18,7 +18,7 @@ package struct Version: Hashable, Comparable, Sendable, CustomStringConvertible,
 
   package var description: String { "\(major).\(minor).\(patch)" }
 
-  package static let current = Version(0, 5, 0)
+  package static let current = Version(0, 6, 0)
 
   /// The oldest release that can share a cluster with this one.
   package static let oldestSupported = Version(0, 5, 0)
