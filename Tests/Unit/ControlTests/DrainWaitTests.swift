@@ -27,6 +27,14 @@ import Testing
     if case .stuck = wait.progress(in: status) { true } else { false }
   }
 
+  @Test func `no reboot is promised beside an unsupported release`() {
+    var status = status(master: "beta")
+    status.nodes[1].version = "0.3.0"
+    let problem = "beta runs Baton 0.3.0, but the oldest supported release is 0.5.0"
+    #expect(maintenance.progress(in: status) == .unserved(problem))
+    #expect(handover.conclusion(in: status) == "alpha serves no clients; \(problem)")
+  }
+
   @Test func `both wait for the last connection`() {
     for wait in [handover, maintenance] {
       #expect(

@@ -26,12 +26,12 @@ struct QuorumActivationTests {
     #expect(try !takes(isDefault: false) && !takes(isDefault: true))
   }
 
-  @Test func `an older release does not vote, which matters where nobody has asked for a quorum`() throws {
+  @Test func `a peer without a quorum does not vote, which matters where nobody has asked for a quorum`() throws {
     #expect(try takes(isDefault: true, hearing: record))
     #expect(try !takes(isDefault: false, hearing: record))
   }
 
-  @Test func `the way back to an older release is open where nobody has asked for a quorum`() throws {
+  @Test func `the way back to a peer without a quorum is open where nobody has asked for a quorum`() throws {
     for isDefault in [true, false] {
       var settings = try settings { ($0.nodes, $0.hasQuorum) = (3, true) }
       settings.groups[0].isSafetyDefault = isDefault

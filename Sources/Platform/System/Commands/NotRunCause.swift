@@ -5,7 +5,7 @@ import Glibc
 /// The helper's answers and the prober's results carry only the text, so the prefixes must not change.
 package struct NotRunCause: Hashable, Sendable {
   package enum Kind: Sendable {
-    /// The program is unsafe to run. This travels like a shortage, for which agents of every release keep a verdict.
+    /// The program is unsafe to run. This travels like a shortage, so the probe keeps its verdict.
     case refusal
     /// The process has reached its limit of open files.
     case fileLimit

@@ -58,6 +58,7 @@ struct DrainWait {
 
   private func obstacleToReboot(in status: StatusReport) -> String? {
     status.groups.compactMap(outage).first ?? SpareVote(node: node, status: status).obstacle
+      ?? status.unsupportedPeers.first?.problem
   }
 
   /// Why a group that the node has left may not be served.
