@@ -130,6 +130,27 @@ extension KernelTests {
       #expect(noted.allSatisfy { $0.works() })
     }
 
+    @Test func tablesWithoutConnectionsAreBoundedAndTakeLittleKernelMemory() throws {
+      func kibibytes() throws -> Int {
+        let text: String = try #require(Files.text(of: "/proc/meminfo"))
+        let lines = text.split(separator: "\n").filter { $0.hasPrefix("SUnreclaim:") || $0.hasPrefix("VmallocUsed:") }
+        try #require(lines.count == 2)
+        return lines.compactMap { Int($0.split(separator: " ")[1]) }.reduce(0, +)
+      }
+      let stage = try DrainStage()
+      let links: [ForwardingPlan.Link] = stage.new.plan(to: stage.old).links
+      var rises: [Int] = []
+      for number in 0..<21 {
+        let before: Int = try kibibytes()
+        let plan = ForwardingPlan(group: "group\(number)", links: links, lifetime: .seconds(30))
+        try stage.new.forwarding.install(plan, keeping: [:])
+        rises.append(try kibibytes() - before)
+      }
+      // The figures are the whole machine's, so the median counts.
+      #expect(rises.sorted()[10] < 512)
+      #expect(try stage.new.namespace.command("nft list set netdev baton.test/group0 own4").contains("size 524288"))
+    }
+
     @Test func anOwnedTableOutlastsAFlushAndItsSocket() throws {
       let stage = try DrainStage()
       let host: Namespace = stage.new.namespace

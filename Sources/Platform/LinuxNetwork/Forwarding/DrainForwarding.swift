@@ -15,7 +15,10 @@ import System
 /// The forwarding tables of one cluster. Each change is one transaction, and blocks while the kernel works.
 package final class DrainForwarding: Sendable {
   /// The most connections of each family that a table notes as this host's.
-  package static let capacity: Int = 500_000
+  ///
+  /// The kernel sizes a new set's hash table by the low 16 bits of this limit (`nelem_hint`), which can cost 1 MiB for
+  /// an empty set. With a multiple of 65,536 the table starts small, and grows with the connections.
+  package static let capacity: Int = 8 * 65_536
 
   private let prefix: String
   private let capacity: Int
