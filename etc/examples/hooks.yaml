@@ -34,7 +34,7 @@ groups:
       # Runs before this node becomes master; a non-zero status refuses. Its run time adds to every failover.
       before-promote: { command: [/etc/baton/fence], timeout: 5s }
       user: root                  # the default
-      timeout: 10s                # the default
+      timeout: 1m                 # the default; for before- hooks it is 10s
 
   proxy:
     virtual-addresses: [192.0.2.20/24 on eth0]

@@ -58,5 +58,5 @@ extension AnnouncementSettings: Canonical {
 }
 
 extension HookCommand: Canonical {
-  package func write(to bytes: inout CanonicalBytes) { bytes.write(arguments, user, timeout) }
+  package func write(to bytes: inout CanonicalBytes) { bytes.write(arguments, user, formerTimeout ?? timeout) }
 }

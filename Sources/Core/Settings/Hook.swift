@@ -26,6 +26,9 @@ package enum Hook: String, Hashable, Sendable, CaseIterable, Codable {
     }
   }
 
+  /// Whether it tells of the state that the group has entered.
+  package var isOfState: Bool { self == .master || self == .backup || self == .fault }
+
   /// The hooks of a group that run one after the other.
   package enum Queue: Hashable, Sendable {
     /// What has become of the group.
@@ -53,11 +56,14 @@ package struct HookCommand: Hashable, Codable, Sendable {
   package var user: String
   /// How long it may take.
   package var timeout: Duration
+  /// The default of earlier releases, if `timeout` is a default that differs from it. The fingerprint still uses it.
+  package var formerTimeout: Duration?
 
-  package init(arguments: [String], user: String, timeout: Duration) {
+  package init(arguments: [String], user: String, timeout: Duration, formerTimeout: Duration? = nil) {
     self.arguments = arguments
     self.user = user
     self.timeout = timeout
+    self.formerTimeout = formerTimeout
   }
 }
 

@@ -139,6 +139,18 @@ struct HookServiceTests {
     #expect(noted.allSatisfy { $0.kind == "hook" && $0.fields["result"] == "passed" })
   }
 
+  @Test func `a departing agent ends a hook that hangs, so that fault still runs`() {
+    let loop = MultiThreadedEventLoopGroup.singleton.next()
+    let service = HookService(on: loop, patience: .milliseconds(200), note: notes.take)
+    service.configure(DriverStage.settings(hooks: [.master: Self.shell("sleep 30"), .fault: Self.shell("exit 0")]))
+    for state in [GroupState.master, .fault] { service.notify(Self.web, change(to: state)) }
+    let isClosed = Collector<Bool>()
+    service.close { isClosed.take(true) }
+    waitUntil("the service is closed") { !isClosed.all.isEmpty }
+    #expect(noted.map { $0.fields["hook"] ?? "" } == ["master", "fault"])
+    #expect(noted.last?.fields["result"] == "passed")
+  }
+
   @Test func `when changes come faster than hooks run, the oldest are left out`() {
     var queue = HookQueue()
     let jobs = (0...HookQueue.capacity).map { number in

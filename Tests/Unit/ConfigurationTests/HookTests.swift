@@ -30,13 +30,23 @@ private func complaints(_ text: String) -> [String] {
   )
 }
 
-@Test func `hooks run as root for ten seconds unless told otherwise`() throws {
-  #expect(
-    try hooks("{ backup: /bin/true }") == [
-      .backup: HookCommand(arguments: ["/bin/true"], user: "root", timeout: .seconds(10))
-    ]
-  )
+@Test func `hooks run as root for a minute, or for ten seconds if a move waits for them`() throws {
+  for hook in Hook.allCases {
+    for form in ["/bin/true", "{ command: /bin/true }"] {
+      let command = try #require(try hooks("{ \(hook.rawValue): \(form) }")[hook])
+      let seconds: Int = hook.rawValue.hasPrefix("before-") ? 10 : 60
+      #expect(command.user == "root" && command.timeout == .seconds(seconds))
+    }
+  }
   #expect(try parse(goodFile).settings.groups.first?.hooks == [:])
+}
+
+@Test func `the default timeout of a hook counts as ten seconds in the fingerprint`() throws {
+  let fingerprints: [UInt64] = try ["", ", timeout: 10s", ", timeout: 1m"].map { timeout in
+    let line = "preempt: false\n    hooks: { master: /bin/true\(timeout) }"
+    return try parse(goodFile(replacing: "preempt: false", by: line)).settings.fingerprint
+  }
+  #expect(fingerprints[0] == fingerprints[1] && fingerprints[0] != fingerprints[2])
 }
 
 @Test func `mistakes in hooks are found`() {
@@ -64,7 +74,7 @@ private func complaints(_ text: String) -> [String] {
     by: "preempt: false\n    hooks: { master: [ /bin/hook, up ], before-release: /bin/drain }"
   )
   let lines = ConfigurationReport(try parse(text)).lines
-  #expect(lines.contains("  hook      master: /bin/hook up as root, timeout 10 s"))
+  #expect(lines.contains("  hook      master: /bin/hook up as root, timeout 60 s"))
   #expect(lines.contains("            a handover waits for it, a failover never does"))
   #expect(!lines.contains { $0.contains("failover  outage of") })
 }

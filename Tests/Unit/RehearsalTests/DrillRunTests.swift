@@ -84,6 +84,15 @@ struct DrillRunTests {
     #expect((span > limit / 2) == notices)
   }
 
+  @Test func waitsForTheSlowestStateHookAndNotForAll() throws {
+    let site = try FakeSite(web: "hooks: { master: [/bin/true], backup: [/bin/true], fault: [/bin/true] }")
+    (site.options.group, site.options.faults, site.options.allowsHooks) = ("web", [.loss], true)
+    var limit = Duration.zero
+    site.edit = { _, _ in limit = site.active?.moveTime ?? limit }
+    _ = try site.run()
+    #expect(limit > .seconds(60) && limit < .seconds(120))
+  }
+
   @Test func letsADrainEndBeforeTheNextTrial() throws {
     let site = try FakeSite()
     site.edit = { _, view in

@@ -171,7 +171,7 @@ struct FingerprintTests {
       command,
       [
         "arguments": { $0.arguments = ["/bin/notifyweb"] }, "user": { $0.user = "root" },
-        "timeout": { $0.timeout = .seconds(6) },
+        "timeout": { $0.timeout = .seconds(6) }, "formerTimeout": { $0.formerTimeout = .seconds(10) },
       ],
       { $0.groups[0].hooks[.master] = $1 }
     )

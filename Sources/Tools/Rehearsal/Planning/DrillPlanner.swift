@@ -220,7 +220,9 @@ struct DrillPlanner {
     let detection: Duration = timing?.detectionTime() ?? .zero
     let startup: Duration = settings[master]?.startupDelay ?? .zero
     trial.moveTime = .seconds(10) + detection * 2
-    trial.moveTime += longest { $0.hooks.values.map(\.timeout).reduce($0.rideThrough, +) }
+    trial.moveTime += longest { $0.rideThrough + $0.hookTimeout }
+    // The old master and its successor run their state hooks side by side.
+    trial.moveTime += longest { group in group.hooks.filter { $0.key.isOfState }.map(\.value.timeout).max() }
     trial.moveTime += longest { $0.delivery.provider?.timeout }
     if master == localNode { trial.moveTime += longest { $0.delivery.link?.drain } }
     if case .unit = trial.fault {

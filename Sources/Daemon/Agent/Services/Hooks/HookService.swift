@@ -41,6 +41,7 @@ final class HookService: Sendable {
   private let eventLoop: any EventLoop
   private let state: NIOLoopBoundBox<State>
   private let note: @Sendable (HostEvent) -> Void
+  private let patience: Duration
 
   /// How long a stopping agent waits for running and queued hooks.
   static let shutdownTimeout: TimeAmount = .seconds(5)
@@ -48,9 +49,12 @@ final class HookService: Sendable {
   /// sleep, such as on a hung disk.
   private static let hold: TimeAmount = .seconds(2)
 
-  /// - Parameter note: Receives the events for the journal.
-  init(on eventLoop: any EventLoop, note: @escaping @Sendable (HostEvent) -> Void) {
+  /// - Parameters:
+  ///   - patience: How long a hook may have run before a stopping agent ends it in favour of those behind it.
+  ///   - note: Receives the events for the journal.
+  init(on eventLoop: any EventLoop, patience: Duration = .seconds(10), note: @escaping @Sendable (HostEvent) -> Void) {
     self.eventLoop = eventLoop
+    self.patience = patience
     self.note = note
     state = .makeBoxSendingValue(State(), eventLoop: eventLoop)
   }
@@ -159,6 +163,12 @@ final class HookService: Sendable {
     eventLoop.execute { [self] in
       state.value.whenIdle = completion
       callIfIdle()
+      // A hook that hangs must not use up the time of `fault`, which may have to stop the service.
+      for queue in state.value.queues.values where !queue.waiting.isEmpty {
+        guard let run = queue.running else { continue }
+        let left: Duration = max(patience - (Timestamp.now - run.since), .zero)
+        eventLoop.scheduleTask(in: TimeAmount(left)) { [self, command = run.command] in stop(command) }
+      }
       eventLoop.scheduleTask(in: Self.shutdownTimeout) { [self] in
         for name in state.value.queues.keys {
           state.value.queues[name]?.removeAll()
