@@ -165,7 +165,7 @@ package final class HelperProcess: Sendable {
 
   /// Answers one request after the other until the client is gone.
   private func answerAll(of connection: HelperConnection, isProber: Bool = false) {
-    while let (bytes, descriptors) = try? connection.receive() {
+    while let (bytes, descriptors) = Self.nextMessage(of: connection) {
       defer { for descriptor in descriptors { close(descriptor) } }
       guard !bytes.isEmpty else { return }
       guard let request = HelperRequest(bytes) else {
@@ -184,6 +184,17 @@ package final class HelperProcess: Sendable {
     }
   }
 
+  /// Nil when the connection has failed.
+  private static func nextMessage(of connection: HelperConnection) -> (bytes: [UInt8], descriptors: [Int32])? {
+    do throws(Errno) {
+      return try connection.receive()
+    } catch {
+      // The kernel drops the descriptors for which this process has no room.
+      if error.code == EMSGSIZE { connection.answer(Errno.notStarted("the helper can open no more files")) }
+      return nil
+    }
+  }
+
   private func perform(
     _ request: HelperRequest,
     for connection: HelperConnection,
@@ -197,6 +208,10 @@ package final class HelperProcess: Sendable {
       guard let input = descriptors.first else { throw Errno(code: EPROTO) }
       // The client may have given up while this process was starting or stopped.
       guard connection.isOpen else { return }
+      // Room for the pipes. Without it, the runner and the program's files would also seem to be missing.
+      if let cause = FileLimit.refusal(of: 6), cause.isShortage {
+        throw Errno.notStarted("the helper can open no more files: \(cause)")
+      }
       if let runner {
         guard let doubt = try runner.forward(request, (arguments, user), [input], for: connection) else { return }
         if let cause = doubt.refusal(ProgramInspection(arguments, as: user)) {
@@ -249,6 +264,7 @@ package final class HelperProcess: Sendable {
     do throws(StartFailure) {
       child = try Child(arguments, as: Identity(of: user), variables: variables, input: input)
     } catch {
+      if error.mayRetry { throw Errno.notStarted(error.cause) }
       throw Errno(code: error.isShortage ? EAGAIN : ENOEXEC, detail: error.cause)
     }
     connection.answer(nil, child.pipes)

@@ -77,12 +77,13 @@ final class RunnerLink: Sendable {
       return Doubt(cause: "nothing listens at \(path); run `systemctl restart baton-scripts.socket`")
     }
     do throws(Errno) {
-      let pipes: [Int32] = try runner.ask(request, descriptors)
+      let pipes: [Int32] = try runner.askToRun(request, descriptors)
       client.answer(nil, pipes)
       for pipe in pipes { close(pipe) }
     } catch {
       if case .confined(let cause)? = ProgramFault(answer: error) { return Doubt(cause: cause) }
       if error.code == ENOENT { return Doubt(cause: error.detail ?? "", isMissing: true) }
+      if error.isNotStarted { throw Errno.notStarted("baton-scripts: \(error.detail ?? "\(error)")") }
       // The program may have started, so it is not tried again. A runner that died says nothing of a probed service.
       throw error.code == ENOEXEC ? error : Errno(code: EAGAIN, detail: "baton-scripts: \(error.detail ?? "\(error)")")
     }

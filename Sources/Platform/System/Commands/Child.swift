@@ -49,14 +49,27 @@ package struct Child: ~Copyable {
 
   init(byHelper command: Invocation) throws(StartFailure) {
     let input = try Self.input(command.input)
+    // The connection, its copy and two pipes. Without room for the pipes, the program would start and then be killed.
+    if let cause = FileLimit.refusal(of: 4), cause.isShortage {
+      throw StartFailure(SystemError("ask the helper", code: cause.code))
+    }
     let request = HelperRequest.run(
       arguments: command.arguments,
       user: command.user,
       variables: command.environment.map { "\($0)=\($1)" }.sorted()
     )
+    let connection: HelperConnection
     do throws(Errno) {
-      let connection = try HelperLink.connect()
-      let pipes = try withExtendedLifetime(input) { input throws(Errno) in try connection.ask(request, [input.number]) }
+      connection = try HelperLink.connect()
+    } catch {
+      // An unreachable helper says nothing about the service's health.
+      let isTransient: Bool = error.isShortage || error.code == ECONNREFUSED
+      throw StartFailure(cause: error.detail ?? "\(error)", isShortage: isTransient, mayRetry: isTransient)
+    }
+    do throws(Errno) {
+      let pipes = try withExtendedLifetime(input) { input throws(Errno) in
+        try connection.askToRun(request, [input.number])
+      }
       guard pipes.count == 2 else { throw Errno(code: EPROTO) }
       output = OwnedDescriptor(owning: pipes[0])
       self.error = OwnedDescriptor(owning: pipes[1])
@@ -66,9 +79,8 @@ package struct Child: ~Copyable {
       let cause: String = error.detail ?? "\(error)"
       // A helper that has restarted refuses the whole configuration for one unsafe file.
       if error.code == EPERM { throw StartFailure(cause: NotRunCause(refusedBecause: cause).text, isShortage: true) }
-      // An unreachable helper says nothing about the service's health.
-      let isShortage = error.isShortage || [ECONNREFUSED, ENOENT, EPIPE].contains(error.code)
-      throw StartFailure(cause: cause, isShortage: isShortage)
+      let isShortage: Bool = error.isShortage || [ENOENT, EPIPE].contains(error.code)
+      throw StartFailure(cause: cause, isShortage: isShortage, mayRetry: error.isNotStarted)
     }
   }
 
@@ -117,7 +129,9 @@ package struct Child: ~Copyable {
     if watch < 0 {
       kill(-pid, SIGKILL)
       _ = Self.collect(pid)
-      throw StartFailure(SystemError("watch \(path)", code: cause))
+      var failure = StartFailure(SystemError("watch \(path)", code: cause))
+      failure.mayRetry = false
+      throw failure
     }
     process = try OwnedDescriptor.checked(watch, "watch \(path)")
     parent = .this(pid)

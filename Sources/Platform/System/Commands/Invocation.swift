@@ -55,6 +55,8 @@ package struct CommandResult: Hashable, Sendable {
   package let error: Excerpt
   /// From its start to its end.
   package let took: Duration
+  /// Whether a shortage kept it from starting, so that another attempt may succeed and repeats nothing.
+  package let mayRetry: Bool
 
   /// Whether it ended with status 0.
   package var isSuccess: Bool { end == .exited(0) }

@@ -45,16 +45,20 @@ package final class RunningCommand: Sendable {
     began: (@Sendable () -> Void)? = nil,
     ended: @escaping @Sendable (CommandResult) -> Void
   ) -> RunningCommand {
-    let running = RunningCommand(command, ended)
-    if let code = Thread.start({ running.run(began) }) {
-      running.finish(.noMeans("\(SystemError("start a thread", code: code))"))
+    let stopped: Int32 = eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK))
+    let cause: Int32 = errno
+    let running = RunningCommand(command, stopped: stopped, ended)
+    if stopped < 0 {
+      running.finish(.noMeans("\(SystemError("make an eventfd", code: cause))"), mayRetry: true)
+    } else if let code = Thread.start({ running.run(began) }) {
+      running.finish(.noMeans("\(SystemError("start a thread", code: code))"), mayRetry: true)
     }
     return running
   }
 
-  private init(_ command: Invocation, _ ended: @escaping @Sendable (CommandResult) -> Void) {
+  private init(_ command: Invocation, stopped: Int32, _ ended: @escaping @Sendable (CommandResult) -> Void) {
     self.command = command
-    state = Mutex(State(stopped: eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK)), ended: ended))
+    state = Mutex(State(stopped: stopped, ended: ended))
   }
 
   deinit {
@@ -94,10 +98,11 @@ package final class RunningCommand: Sendable {
   /// What it has written to standard output and to standard error until now.
   package var written: (output: Excerpt, error: Excerpt) { state.withLock { ($0.output, $0.error) } }
 
-  private func finish(_ end: CommandEnd) {
+  private func finish(_ end: CommandEnd, mayRetry: Bool = false) {
     state.withLock { state in
       state.phase = .over
-      state.ended?(CommandResult(end: end, output: state.output, error: state.error, took: ContinuousClock.now - began))
+      let took: Duration = ContinuousClock.now - began
+      state.ended?(CommandResult(end: end, output: state.output, error: state.error, took: took, mayRetry: mayRetry))
       state.ended = nil
     }
   }
@@ -106,14 +111,16 @@ package final class RunningCommand: Sendable {
 
   private func run(_ began: (() -> Void)?) {
     let end: CommandEnd
+    var mayRetry: Bool = false
     do throws(StartFailure) {
       let child = try start()
       began?()
       end = attend(child)
     } catch {
       end = error.isShortage ? .noMeans(error.cause) : .notStarted(error.cause)
+      mayRetry = error.mayRetry
     }
-    finish(end)
+    finish(end, mayRetry: mayRetry)
   }
 
   /// Only root can run a program as another user, so an unprivileged process asks the helper.
@@ -187,10 +194,18 @@ package struct StartFailure: Error {
   package let cause: String
   /// Whether this host had run out of something or refused the program, so that nothing is known of the command.
   package var isShortage = false
+  /// Whether the cause is a shortage alone, and the program has certainly not begun.
+  package var mayRetry: Bool
 
-  init(cause: String, isShortage: Bool = false) { (self.cause, self.isShortage) = (cause, isShortage) }
+  init(cause: String, isShortage: Bool = false, mayRetry: Bool = false) {
+    self.cause = cause
+    self.isShortage = isShortage
+    self.mayRetry = mayRetry
+  }
 
-  init(_ error: SystemError) { (cause, isShortage) = ("\(error)", error.cause.isShortage) }
+  init(_ error: SystemError) {
+    self.init(cause: "\(error)", isShortage: error.cause.isShortage, mayRetry: error.cause.isShortage)
+  }
 }
 
 /// A detached thread.

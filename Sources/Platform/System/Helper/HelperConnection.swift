@@ -4,6 +4,14 @@
 import CLinux
 import Glibc
 
+extension Errno {
+  /// The answer that a program was not started for a shortage, so that it is safe to ask again.
+  package static func notStarted(_ cause: String) -> Errno { Errno(code: ENOMEM, detail: cause) }
+
+  /// Whether this is such an answer.
+  package var isNotStarted: Bool { code == ENOMEM }
+}
+
 /// Either end of a connection. Messages arrive whole (SOCK_SEQPACKET, unix(7)).
 package final class HelperConnection: Sendable {
   /// Readable when a message has come, or the other end is gone.
@@ -84,8 +92,36 @@ package final class HelperConnection: Sendable {
   /// - Parameter descriptors: Go along with the request, and stay open here.
   /// - Returns: The descriptors of the answer, for the caller to close.
   package func ask(_ request: HelperRequest, _ descriptors: [Int32] = []) throws(Errno) -> [Int32] {
-    let bytes = request.bytes
-    guard send(bytes, descriptors) else { throw .current }
+    guard send(request.bytes, descriptors) else { throw .current }
+    return try receiveAnswer()
+  }
+
+  /// The same for a program, which must not be started twice. The connection is of no use after an error.
+  ///
+  /// - Throws: `Errno.notStarted` if the helper says so, or has not read the request and will not act on it.
+  package func askToRun(_ request: HelperRequest, _ descriptors: [Int32]) throws(Errno) -> [Int32] {
+    let unread: Errno = .notStarted("the helper has not taken the request; it may lack processes, memory or files")
+    guard send(request.bytes, descriptors) else {
+      let cause: Errno = .current
+      throw cause.code == EMSGSIZE ? cause : unread
+    }
+    do throws(Errno) {
+      return try receiveAnswer()
+    } catch {
+      // A Unix socket that is closed with a message unread resets its peer.
+      if error.code == ECONNRESET || error.code == EAGAIN && withdraw() { throw unread }
+      throw error
+    }
+  }
+
+  /// Hangs up, and returns whether the request was still unread. A helper starts nothing for a client that has gone.
+  private func withdraw() -> Bool {
+    hangUp()
+    var unread: Int32 = 0
+    return ioctl(number, UInt(SIOCOUTQ), &unread) == 0 && unread > 0
+  }
+
+  private func receiveAnswer() throws(Errno) -> [Int32] {
     let answer = try receive()
     guard answer.bytes.count >= 4 else { throw Errno(code: EPIPE, detail: "the helper ended") }
     let code = answer.bytes.withUnsafeBytes { $0.loadUnaligned(as: Int32.self) }
