@@ -174,6 +174,29 @@ struct HookServiceTests {
     #expect(queue.takeNext()?.operation == 1 && queue.takeNext()?.operation == 3)
   }
 
+  @Test func `a hook that could not start keeps its place until another state follows`() {
+    func job(_ hook: Hook, server: String? = nil) -> HookJob {
+      let settings = DriverStage.settings()
+      var message = HookMessage(hook, change(to: .master), Timestamp(milliseconds: 0), settings.groups[0], settings)
+      message.server = server
+      return HookJob(hook: hook, command: Self.shell(""), message: message, operation: nil, whenOver: nil)
+    }
+    var queue = HookQueue()
+    _ = queue.add(job(.conflict))
+    queue.putBack(job(.backup))
+    #expect(queue.takeNext()?.hook == nil)
+    #expect(queue.removeSuperseded()?.hook == nil)
+    #expect(queue.waiting.map(\.hook) == [.backup, .conflict])
+    for hook in [Hook.fault, .master] { _ = queue.add(job(hook)) }
+    #expect(queue.removeSuperseded()?.hook == .backup)
+    queue.isPaused = false
+    #expect(queue.takeNext()?.hook == .conflict)
+    // A hook that has not been tried is only late.
+    #expect(queue.removeSuperseded()?.hook == nil)
+    #expect(job(.serverUp, server: "a").supersedes(job(.serverDown, server: "a")))
+    #expect(!job(.serverUp, server: "b").supersedes(job(.serverDown, server: "a")))
+  }
+
   @Test func `a hook gets to know which server has failed, and does not wait for those of the group`() {
     let service = service([
       .master: Self.shell("sleep 5"),

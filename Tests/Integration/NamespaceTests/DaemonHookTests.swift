@@ -136,6 +136,24 @@ extension BatonTests {
       }
     }
 
+    @Test("A hook that a shortage has kept from starting runs afterwards, and once")
+    func shortage() throws {
+      try settled({ "{ master: [\(try script("hook", "echo ran >> \($0.directory)/heard", on: $0))] }" }) { pair in
+        let beta = pair.beta
+        let helper = try #require(try pair.daemon(on: beta).family.first { $0.name == "baton-helper" })
+        _ = try Tool.run(["prlimit", "--pid", "\(helper.pid)", "--nofile=3:"])
+        try pair.end(pair.alpha, by: SIGKILL)
+        try pair.wait(for: "beta to take over") { pair.has(Lab.virtualAddress, beta) }
+        try pair.wait(for: "the failed start", atMost: .seconds(20)) {
+          pair.group(on: beta)?.hooks?[0].last?.succeeded == false
+        }
+        #expect(heard(beta).isEmpty)
+        _ = try Tool.run(["prlimit", "--pid", "\(helper.pid)", "--nofile=1024:"])
+        try pair.wait(for: "the hook") { pair.group(on: beta)?.hooks?[0].last?.succeeded == true }
+        try pair.expectToLast("the hook has run once") { heard(beta) == ["ran"] }
+      }
+    }
+
     @Test("A hook on a disk that does not answer is given up in its time, and the next one has its turn")
     func hungDisk() throws {
       try settled({ host in

@@ -17,6 +17,15 @@ struct HookJob: Sendable {
   let operation: UInt64?
   /// Called with the reason for a refusal, or with nil on success.
   let whenOver: (@Sendable (String?) -> Void)?
+  /// Whether a shortage has kept it from starting.
+  var isDeferred: Bool = false
+
+  /// Whether this job tells of a state that has ended that of an earlier one.
+  func supersedes(_ earlier: HookJob) -> Bool {
+    guard hook != earlier.hook else { return false }
+    guard let server = message.server else { return hook.isOfState && earlier.hook.isOfState }
+    return server == earlier.message.server && message.service == earlier.message.service
+  }
 }
 
 struct HookQueue {
@@ -28,10 +37,14 @@ struct HookQueue {
     let timer: Scheduled<Void>
     /// Whether the hook has timed out and the timeout has been reported.
     var isOverdue = false
+    /// Whether it would have been removed had it still been waiting, so that it gets no second attempt.
+    var isStale: Bool = false
   }
 
   var running: Run?
   private(set) var waiting: [HookJob] = []
+  /// Whether the queue waits for a shortage to pass.
+  var isPaused: Bool = false
 
   /// How many jobs wait at most.
   static let capacity = 16
@@ -44,9 +57,25 @@ struct HookQueue {
     return waiting.count > Self.capacity ? waiting.removeFirst() : nil
   }
 
-  /// Removes and returns the next job. Returns nil while another job runs.
+  /// Removes and returns the next job. Returns nil while another job runs, or the queue is paused.
   mutating func takeNext() -> HookJob? {
-    running == nil && !waiting.isEmpty ? waiting.removeFirst() : nil
+    running == nil && !isPaused && !waiting.isEmpty ? waiting.removeFirst() : nil
+  }
+
+  /// Puts a job that could not start back at the front, and pauses the queue.
+  mutating func putBack(_ job: HookJob) {
+    var job: HookJob = job
+    job.isDeferred = true
+    waiting.insert(job, at: 0)
+    isPaused = true
+  }
+
+  /// Removes and returns the deferred job if its state no longer holds.
+  mutating func removeSuperseded() -> HookJob? {
+    guard let first = waiting.first, first.isDeferred, waiting.contains(where: { $0.supersedes(first) }) else {
+      return nil
+    }
+    return waiting.removeFirst()
   }
 
   /// Removes and returns the job of this operation, unless it has already started.
@@ -56,10 +85,14 @@ struct HookQueue {
 
   /// Removes and returns the waiting jobs of this hook.
   mutating func removeAll(of hook: Hook) -> [HookJob] {
+    if running?.job.hook == hook { running?.isStale = true }
     defer { waiting.removeAll { $0.hook == hook } }
     return waiting.filter { $0.hook == hook }
   }
 
-  /// Removes all waiting jobs. A running job is not affected.
-  mutating func removeAll() { waiting.removeAll() }
+  /// Removes all waiting jobs. A running job goes on.
+  mutating func removeAll() {
+    running?.isStale = true
+    waiting.removeAll()
+  }
 }

@@ -48,6 +48,8 @@ final class HookService: Sendable {
   /// How long a stopped hook can delay the next: its grace period, plus a margin for a process in uninterruptible
   /// sleep, such as on a hung disk.
   private static let hold: TimeAmount = .seconds(2)
+  /// The pause after a shortage has kept a hook from starting.
+  private static let retryDelay: TimeAmount = .milliseconds(250)
 
   /// - Parameters:
   ///   - patience: How long a hook may have run before a stopping agent ends it in favour of those behind it.
@@ -203,7 +205,13 @@ final class HookService: Sendable {
       skipped(oldest, "state changes arrive faster than the hooks finish")
       oldest.whenOver?("left out")
     }
+    skipSuperseded(in: name)
     startNext(in: name)
+  }
+
+  private func skipSuperseded(in name: QueueName) {
+    guard let job = state.value.queues[name]?.removeSuperseded() else { return }
+    skipped(job, "it could not start, and the state has changed since")
   }
 
   private func startNext(in name: QueueName) {
@@ -258,6 +266,10 @@ final class HookService: Sendable {
     guard let run = state.value.queues[name]?.running else { return }
     run.timer.cancel()
     state.value.queues[name]?.running = nil
+    // The election deals with the failure of a hook that it waits for.
+    if result.mayRetry, !run.job.hook.isAwaited, !run.isOverdue, !run.isStale {
+      return retry(run.job, after: HookReport.Run(result, since: run.since), in: name)
+    }
     if run.job.hook == .master || run.job.hook == .beforePromote { state.value.whenEnded?(WireID(name: name.group)) }
     if !run.isOverdue {
       finish(run.job, HookReport.Run(result, since: run.since), isCancelled: result.end == .stopped)
@@ -265,6 +277,24 @@ final class HookService: Sendable {
     leaveLine(name)
     startNext(in: name)
     callIfIdle()
+  }
+
+  /// Has a hook that could not start tried again. Only its first failure is recorded.
+  private func retry(_ job: HookJob, after failure: HookReport.Run, in name: QueueName) {
+    if job.isDeferred { report(.failed, of: job) } else { finish(job, failure) }
+    state.value.queues[name]?.putBack(job)
+    skipSuperseded(in: name)
+    // A handover must not wait for the shortage to pass, since the shortage may be its reason.
+    for release in state.value.queues[name]?.removeAll(of: .beforeRelease) ?? [] {
+      skipped(release, failure.result)
+      release.whenOver?(failure.result)
+    }
+    // The queue keeps its spawn slot meanwhile, which limits the attempts of all groups together.
+    eventLoop.scheduleTask(in: Self.retryDelay) { [self] in
+      state.value.queues[name]?.isPaused = false
+      leaveLine(name)
+      startNext(in: name)
+    }
   }
 
   /// - Parameter isCancelled: Whether the hook was stopped as no longer needed, which does not count as a failure.
