@@ -44,7 +44,10 @@ package enum ProviderAnswer: Hashable, Sendable {
   package init(to action: ProviderAction, status: Int32, output: String?, error: String?) {
     let words: [Substring] = output?.split(separator: " ", maxSplits: 1) ?? []
     let rest: String? = words.dropFirst().first.map(String.init)
-    let failure: (ProviderFailure.Kind, String) -> ProviderAnswer = { .failed(.init(action, $0, error ?? $1)) }
+    // Output follows this phrase, by which it is hidden from those who may not read it.
+    let exited: String = "exited with status \(status)"
+    let complaint: String? = error.map { "\(exited): \($0)" }
+    let failure: (ProviderFailure.Kind, String) -> ProviderAnswer = { .failed(.init(action, $0, complaint ?? $1)) }
     // The numbers are those of sysexits.h.
     switch (status, words.first) {
     case (0, _) where action != .locate: self = .done
@@ -53,14 +56,15 @@ package enum ProviderAnswer: Hashable, Sendable {
     case (0, "nowhere") where rest == nil: self = .located(.nowhere)
     case (0, _):
       let found: String = output.map { "`\($0)`" } ?? "nothing"
-      self = .failed(ProviderFailure(action, .failed, "expected `here`, `elsewhere` or `nowhere`, found \(found)"))
+      let cause: String = "\(exited): expected `here`, `elsewhere` or `nowhere`, found \(found)"
+      self = .failed(ProviderFailure(action, .failed, cause))
     case (75, let word):
       let seconds: UInt32 = word == "retry-after" ? rest.flatMap { UInt32($0) } ?? 0 : 0
       let wait: Duration = .seconds(min(seconds, Self.longestWait))
-      self = .failed(ProviderFailure(action, .throttled, error ?? "the API throttles requests", retryAfter: wait))
+      self = .failed(ProviderFailure(action, .throttled, complaint ?? "the API throttles requests", retryAfter: wait))
     case (77, _): self = failure(.denied, "the API refuses the credentials")
     case (69, _): self = failure(.unreachable, "the API does not answer")
-    default: self = failure(.failed, "exited with status \(status)" + (output.map { ": \($0)" } ?? ""))
+    default: self = failure(.failed, exited + (output.map { ": \($0)" } ?? ""))
     }
   }
 }

@@ -16,7 +16,12 @@ final class ActionForwarder: Sendable {
   private let running = Atomic<Int>(0)
 
   /// Answers with what the agent made of the action.
-  func answer(_ action: Action, _ head: HTTPRequest, seeing view: AgentView) async throws(Refusal) -> Response {
+  func answer(
+    _ action: Action,
+    _ head: HTTPRequest,
+    seeing view: AgentView,
+    hidesOutput: Bool = true
+  ) async throws(Refusal) -> Response {
     let status: StatusReport
     do throws(ControlError) { status = try view.current() } catch { throw Refusal(error) }
     guard status.actions else { throw Refusal(.forbidden, .actionsAreOff) }
@@ -25,7 +30,7 @@ final class ActionForwarder: Sendable {
     guard running.add(1, ordering: .relaxed).newValue <= Self.mostAtOnce else {
       throw Refusal(.serviceUnavailable, Failure(.busy, "too many actions are in progress", hint: "try again"))
     }
-    switch try await Self.ask(request, at: view.path).get() {
+    switch try await Self.ask(request, at: view.path, hidesOutput: hidesOutput).get() {
     case .handover(let report): return try Response(json: report)
     case .maintenance(let outcome): return try Response(json: outcome)
     case .drain(let report): return try Response(json: report)
@@ -46,11 +51,16 @@ final class ActionForwarder: Sendable {
   }
 
   /// Asks on a thread of its own, because the client waits.
-  private static func ask(_ request: ActionRequest, at path: String) async -> Result<Control.Response, Refusal> {
+  private static func ask(
+    _ request: ActionRequest,
+    at path: String,
+    hidesOutput: Bool
+  ) async -> Result<Control.Response, Refusal> {
     await withCheckedContinuation { continuation in
       let isStarted: Bool = SideThread.start {
         var client = ControlClient(path: path)
         client.changePatience = patience
+        client.hidesOutput = hidesOutput
         do throws(ControlError) {
           continuation.resume(returning: .success(try client.ask(request.command, token: request.token)))
         } catch {

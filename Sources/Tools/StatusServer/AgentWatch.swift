@@ -74,8 +74,9 @@ final class AgentWatch: Sendable {
   private let hasEarlierRecords = Mutex<Bool>(false)
 
   /// - Parameter path: The control socket.
-  init(path: String) {
+  init(path: String, hidesOutput: Bool) {
     var client = ControlClient(path: path)
+    client.hidesOutput = hidesOutput
     client.patience = AgentView.patience
     self.client = client
     state = Mutex(AgentView(path: path))

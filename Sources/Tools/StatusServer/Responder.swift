@@ -73,7 +73,8 @@ struct Responder: Sendable {
       let silence = view.problem().map { Metrics.text(silentBecause: $0.description) }
       let text = if let silence { silence } else { await metrics.text() }
       return Response(.ok, Metrics.mediaType, text.utf8)
-    case .action(let action): return try await actions.answer(action, request.head, seeing: view)
+    case .action(let action):
+      return try await actions.answer(action, request.head, seeing: view, hidesOutput: token == nil)
     case .role(let name, let state): return try Response(json: try group(name, in: state, try current(view)))
     }
   }

@@ -27,7 +27,8 @@ package struct WebServer: Sendable {
     self.configuration = configuration
     self.logger = logger
     self.socket = socket
-    agent = AgentWatch(path: socket)
+    // Without a token, every local user is a client.
+    agent = AgentWatch(path: socket, hidesOutput: configuration.token == nil)
   }
 
   /// Serves until the task is cancelled.

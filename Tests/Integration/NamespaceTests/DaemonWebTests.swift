@@ -1,4 +1,4 @@
-// Tests the answers of baton-web when the master's agent is killed.
+// Tests the answers of baton-web beside real daemons.
 
 import Drill
 import Glibc
@@ -32,6 +32,31 @@ extension BatonTests {
         #expect(ask(pair.alpha, "").body.contains("<h1>No response from alpha"))
         #expect(ask(pair.beta, "").body.contains("<b>beta</b>"))
         #expect(ask(pair.alpha, "healthz").status == 200 && ask(pair.alpha, "readyz").status == 503)
+      }
+    }
+
+    @Test("Without a token, a failed hook is shown without what it printed")
+    func hiddenOutput() throws {
+      try Cluster.inLab { pair in
+        let hook = pair.alpha.directory + "/hook"
+        try Files.write("#!/bin/sh\necho hunter2\nexit 3\n", to: hook, mode: 0o755)
+        var plan = DaemonPlan()
+        plan.hooks = "{ master: [\(hook)] }"
+        try pair.write(plan, on: pair.alpha)
+        try pair.start(on: pair.alpha)
+        let server = try pair.startProgram(
+          ["env", "BATON_RUNTIME_DIRECTORY=" + pair.runtime(of: pair.alpha), BatonTests.programs + "/baton-web"],
+          on: pair.alpha
+        )
+        defer { server.end() }
+        try pair.wait(for: "the hook's failure") {
+          ["api/v1/status", "api/v1/events"].allSatisfy { ask(pair.alpha, $0).body.contains("exited with status 3") }
+        }
+        #expect(pair.group(on: pair.alpha)?.hooks?.first?.last?.result == "exited with status 3: hunter2")
+        for path in ["", "api/v1/status", "api/v1/events", "groups/web/master", "metrics"] {
+          let answer = ask(pair.alpha, path)
+          #expect(answer.status == 200 && !answer.body.contains("hunter2"), "/\(path)")
+        }
       }
     }
 

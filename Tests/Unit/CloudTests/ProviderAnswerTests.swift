@@ -26,9 +26,14 @@ import Testing
   @Test func `the exit status says what kind of failure it is, and standard error why`() {
     let kinds: [ProviderFailure.Kind?] = [75, 77, 69, 1].map { failure($0, "here")?.kind }
     #expect(kinds == [.throttled, .denied, .unreachable, .failed])
-    #expect(failure(77, nil, "AuthFailure")?.cause == "AuthFailure")
+    #expect(failure(77, nil, "AuthFailure")?.cause == "exited with status 77: AuthFailure")
     #expect(failure(3)?.cause == "exited with status 3")
     #expect(ProviderAnswer(to: .move, status: 0, output: "elsewhere", error: nil) == .done)
+  }
+
+  @Test(arguments: [0, 1, 69, 75, 77] as [Int32])
+  func `a cause quotes the provider only after its exit status`(status: Int32) {
+    #expect(failure(status, "hunter2", "hunter2")?.cause.hasPrefix("exited with status \(status): ") == true)
   }
 
   @Test(arguments: [("retry-after 7", 7), ("retry-after 99999", 3600), ("retry-after -1", 0), ("wait 7", 0)])

@@ -9,6 +9,8 @@ package struct ControlClient: Sendable {
   package var patience: Duration = .seconds(5)
   /// How long to wait for a handover or for maintenance to take hold.
   package var changePatience: Duration = .seconds(60)
+  /// Whether answers lose what hooks, `exec` probes and providers have printed.
+  package var hidesOutput: Bool = false
 
   package init(path: String) {
     expectedPath = path
@@ -20,7 +22,7 @@ package struct ControlClient: Sendable {
     let deadline = Deadline(command.isChange ? changePatience : patience)
     try connection.send(try Self.line(for: command, token: token), deadline: deadline)
     guard let line = try connection.receive(deadline: deadline) else { throw .truncated(path: path) }
-    return try Self.response(line)
+    return try response(line)
   }
 
   /// Asks for a stream and hands over each of its answers until `body` returns false or the daemon closes.
@@ -35,7 +37,7 @@ package struct ControlClient: Sendable {
     try connection.send(try Self.line(for: command), deadline: deadline)
     while let line = try connection.receive(deadline: deadline) {
       deadline = nil
-      guard try body(try Self.response(line)) else { return }
+      guard try body(try response(line)) else { return }
     }
     guard deadline == nil else { throw .truncated(path: path) }
   }
@@ -63,9 +65,10 @@ package struct ControlClient: Sendable {
     }
   }
 
-  private static func response(_ line: [UInt8]) throws(ControlError) -> Response {
+  private func response(_ line: [UInt8]) throws(ControlError) -> Response {
     do throws(ProtocolError) {
-      return try Response(line: line)
+      guard hidesOutput else { return try Response(line: line) }
+      return try Response(line: ProgramOutput.removed(fromJSON: line)).withoutProviderOutput
     } catch {
       throw UnsupportedRelease(status: line).map(ControlError.tooOld) ?? .unreadable(error)
     }
