@@ -84,6 +84,7 @@ struct DiagnosisTests {
       ("http: https://joe:hunter2@example.org/a", "http: https://(left out)@example.org/a"),
       ("GET http://127.0.0.1/a?k=hunter2&token=x", "GET http://127.0.0.1/a?(left out)"),
       ("1 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff", "1 (left out)"),
+      ("hook master exited with status 1: + mysql \"-phunter2\"\nnext", "hook master exited with status 1\nnext"),
       ("configuration 9f3c21aa00b1c2d3 at 192.0.2.1", "configuration 9f3c21aa00b1c2d3 at 192.0.2.1"),
     ]
   )

@@ -37,7 +37,8 @@ struct Diagnose: ParsableCommand {
 
   func run() throws {
     var diagnosis = Diagnosis()
-    let client = daemon.client
+    var client: ControlClient = daemon.client
+    client.hidesOutput = bundle != nil
     var status: StatusReport?
     do throws(ControlError) {
       let report = try client.status()

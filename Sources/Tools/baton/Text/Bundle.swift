@@ -55,7 +55,7 @@ enum Bundle {
 }
 
 /// Takes out of a text what others must not know: what follows a word for a secret on its line, the login and query of a URL,
-/// and anything that looks like a key.
+/// programs' output, and anything that looks like a key.
 enum Redaction {
   private static let words = [
     "password", "passwd", "secret", "token", "authorization", "cookie", "credential", "api-key", "apikey",
@@ -64,7 +64,7 @@ enum Redaction {
 
   static func clean(_ text: String) -> String {
     let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)
-    return lines.map { clean(line: Array($0.utf8)) }.joined(separator: "\n")
+    return lines.map { clean(line: ProgramOutput.removed(fromLine: Array($0.utf8))) }.joined(separator: "\n")
   }
 
   private static func clean(line: [UInt8]) -> String {
