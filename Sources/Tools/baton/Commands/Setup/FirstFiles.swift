@@ -69,10 +69,10 @@ struct FirstFiles {
   }
 
   /// Writes a configuration as it is, and a key unless there is one.
-  func write(text: String) throws(FirstFilesError) {
+  func write(text: String, isPrivate: Bool = false) throws(FirstFilesError) {
     let isNewKey = try makeKey()
     do throws(SystemError) {
-      try WholeFile.create(configuration, with: text.utf8, permissions: 0o644)
+      try WholeFile.create(configuration, with: text.utf8, permissions: isPrivate ? 0o600 : 0o644)
     } catch {
       if isNewKey { unlink(key) }
       throw FirstFilesError(error.operation, code: error.code)

@@ -75,15 +75,22 @@ struct ImportFiles: ParsableCommand {
       options.readScript = { path in
         (try? FileContent(path: path, limit: 1 << 20)).map { String(decoding: $0.bytes, as: UTF8.self) }
       }
-      let result = Import(try files.map(Self.read), options: options, findIncluded: IncludedFiles.find)
-      try finish(result)
+      var paths: [String] = files
+      let sources: [SourceFile] = try files.map(Self.read)
+      let result = Import(sources, options: options) { (pattern: String, directory: String) -> [SourceFile] in
+        let included: [SourceFile] = IncludedFiles.find(pattern, directory)
+        paths += included.map(\.path)
+        return included
+      }
+      try finish(result, isPrivate: !paths.allSatisfy(Self.isWorldReadable))
     } catch {
       Terminal.complain(error.message, hint: error.hint)
       throw error.exit
     }
   }
 
-  private func finish(_ result: Import) throws(FirstFilesError) {
+  /// - Parameter isPrivate: Whether a source is closed to some users, and so may have given the result a password.
+  private func finish(_ result: Import, isPrivate: Bool) throws(FirstFilesError) {
     let findings: [KeepalivedImport.Finding] = result.findings + (result.hasMistakes ? [] : Self.mistakes(in: result))
     let report = ImportReport(findings, isVerbose: verbose)
     let mistakes: Int = findings.count { $0.kind == .mistake }
@@ -109,10 +116,11 @@ struct ImportFiles: ParsableCommand {
       speed?.lines ?? (fast ? ["`--fast` has kept the timeout, since the file does not load."] : [])
     if output == "-" {
       Terminal.complain(report.lines + ending)
+      if isPrivate { Self.restrictStandardOutput() }
       Terminal.write(text)
     } else {
       let files = FirstFiles(output)
-      try files.write(text: text)
+      try files.write(text: text, isPrivate: isPrivate)
       let steps = MoveSteps(nodes: result.nodes, files, settings: speed?.written)
       Terminal.write(
         (report.lines + steps.lines + (ending.isEmpty ? [] : [""] + ending)).joined(separator: "\n") + "\n"
@@ -152,6 +160,22 @@ struct ImportFiles: ParsableCommand {
     } catch {
       throw FirstFilesError(message: "\(path): \(error.message)", hint: error.suggestion, exit: Exit.failed)
     }
+  }
+
+  /// Whether the modes of the file and of the directories on its path admit every user.
+  private static func isWorldReadable(_ path: String) -> Bool {
+    guard let walk = try? PathWalk(to: path) else { return false }
+    return walk.places.allSatisfy { (place: PathWalk.Entry) -> Bool in
+      let needed: mode_t = place.isDirectory ? 0o011 : 0o044
+      return place.mode & needed == needed
+    }
+  }
+
+  /// A shell creates the target of `>` with the user's umask.
+  private static func restrictStandardOutput() {
+    var status = stat()
+    guard fstat(STDOUT_FILENO, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return }
+    fchmod(STDOUT_FILENO, status.st_mode & 0o700)
   }
 
   /// The program for notify scripts: that of the package, unless `make install` has put one elsewhere.
