@@ -48,6 +48,8 @@ installs() {
   [ "$(on_both md5sum /etc/baton/key | uniq | wc -l)" = 1 ]
   [ "$(on_both md5sum /etc/baton/baton.yaml | uniq | wc -l)" = 1 ]
   [ "$(stat -c '%a %u' "$LAB/beta/root/etc/baton/key")" = "600 0" ]
+  [ "$(stat -c %a "$LAB/beta/root/etc/baton/baton.yaml")" = 600 ]
+  fails grep virtual-addresses <<<"$(on_both journalctl --quiet --grep 'Invoked with')"
 }
 
 changes_nothing() {
@@ -60,6 +62,7 @@ reloads() {
   before=$(agents)
   configure "$package" "preempt-delay: 1s"
   lab_on alpha chmod 600 /etc/baton/baton.yaml
+  lab_on beta chmod 644 /etc/baton/baton.yaml
   play
   [ "$(stat -c %a "$LAB/alpha/root/etc/baton/baton.yaml")" = 600 ]
   [ "$(stat -c %a "$LAB/beta/root/etc/baton/baton.yaml")" = 644 ]

@@ -4,11 +4,20 @@
   ansible.builtin.shell:
     cmd: file=$(mktemp) && trap 'rm "$file"' EXIT && cat >"$file" && baton check --without-key "$file"
     stdin: "{{ lookup('ansible.builtin.template', 'baton.yaml.j2') }}"
+  register: baton_checked
   changed_when: false
+  failed_when: false
   check_mode: false
+  # Ansible would write the standard input, with any password in it, to the host's log.
+  no_log: true
   when: >-
     not ansible_check_mode
     or baton_installed.stdout is match('installed ') and not baton_package_changes | bool
+
+- name: Refuse an invalid configuration
+  ansible.builtin.fail:
+    msg: "{{ baton_checked.stderr | default('baton check has failed') }}"
+  when: baton_checked.rc | default(0) != 0
 
 - name: Ask which hosts run
   ansible.builtin.command: baton status --json --runtime-directory {{ baton_is_witness | ternary('/run/baton-witness', '/run/baton') }}
@@ -56,8 +65,8 @@
     dest: "{{ baton_directory }}/baton.yaml"
     owner: root
     group: root
-    # The operator may have restricted who reads it. Write access stays with root alone.
-    mode: "06{{ '4' if baton_present_file.stat.rgrp | default(true) else '0' }}{{ '4' if baton_present_file.stat.roth | default(true) else '0' }}"
+    # It may hold passwords, so only the operator widens who reads it. Write access stays with root alone.
+    mode: "06{{ '4' if baton_present_file.stat.rgrp | default(false) else '0' }}{{ '4' if baton_present_file.stat.roth | default(false) else '0' }}"
     # Ansible puts the new file into its user's home, where others than root could change it. That is about the place alone.
     validate: baton check --without-key %s
   register: baton_written
