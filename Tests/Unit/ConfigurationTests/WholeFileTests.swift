@@ -56,12 +56,17 @@ func `a file with nothing in it says what it needs`(text: String) {
   )
 }
 
-@Test(arguments: [("- a\n", "a list"), ("hello\n", "`hello`"), ("null\n", "`null`")])
-func `a file that is no mapping is refused`(text: String, found: String) {
+@Test(arguments: ["1 96dc4e11\n", "# a key\n1 96dc4e11\n2 96dc4e22\n", "96dc4e\n", "null\n"])
+func `a key or password file is refused, and not quoted`(text: String) {
+  let errors = complaints(about: text)
+  #expect(errors.count == 1 && errors.allSatisfy { $0.contains("found plain text") && !$0.contains("96dc") })
+}
+
+@Test func `a file that is no mapping is refused`() {
   #expect(
-    complaints(about: text) == [
+    complaints(about: "- a\n") == [
       "baton.yaml:1:1: error: the configuration: expected a mapping with `cluster`, `key-file`, `nodes` and `groups`, "
-        + "found \(found); write, for example, `cluster: web`"
+        + "found a list; write, for example, `cluster: web`"
     ]
   )
 }

@@ -129,14 +129,14 @@ extension NodeConfiguration {
   }
 
   private static func readDraft(_ bytes: [UInt8], _ diagnostics: DiagnosticCollector) -> Draft? {
+    let keys: String = "it needs at least `cluster`, `key-file`, `nodes` and `groups`"
     guard let root = ConfigurationText.root(of: bytes, diagnostics) else {
-      if !diagnostics.hasErrors {
-        diagnostics.error(
-          at: .wholeFile,
-          "the file is empty",
-          "it needs at least `cluster`, `key-file`, `nodes` and `groups`"
-        )
-      }
+      if !diagnostics.hasErrors { diagnostics.error(at: .wholeFile, "the file is empty", keys) }
+      return nil
+    }
+    // A key or password file that is given by mistake reads as one text, which the error must not quote.
+    if case .scalar = root.content {
+      diagnostics.error(at: root.position, "the configuration: expected a mapping, found plain text", keys)
       return nil
     }
     return Reader<Draft>.configuration.read(root, Subject(name: "the configuration", diagnostics: diagnostics))
