@@ -25,15 +25,10 @@ struct LoadOptions: ParsableArguments {
   )
   var selections: [Selection] = []
 
-  @Option(help: "With load: also run with the file that `baton init` of the build in this directory writes.")
-  var initFrom: String?
-
   func measurement(baseline: String?, omitsKeepalived: Bool, _ site: Site, _ narrate: (String) -> Void)
     throws(DrillError) -> LoadMeasurement
   {
-    let baton = try Baton(directory: site.programs)
-    var contenders: [LoadContender] = [.baton(baton)]
-    if let initFrom { contenders.append(.upgraded(baton, from: try Baton(directory: initFrom))) }
+    var contenders: [LoadContender] = [.baton(try Baton(directory: site.programs))]
     if let baseline { contenders.append(.baseline(try Baton(directory: baseline))) }
     if !omitsKeepalived, let keepalived = site.keepalived {
       if let obstacle = keepalived.obstacle(to: .serviceCrash) {

@@ -65,11 +65,12 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
     moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \
     failbacks, in turns with --baseline. Prints medians with their 95 % confidence intervals.
 
-    load: nginx and HAProxy under traffic, with the file of `baton init`, beside keepalived with a process check, --baseline \
-    and --init-from. --situation selects a row or one of these families. full: moves, broken and hung connections while the \
+    load: nginx and HAProxy under traffic, with a plain file that has one `http` probe, beside keepalived with a process check \
+    and --baseline. --situation selects a row or one of these families. full: moves, broken and hung connections while the \
     service is at its limit for --duration. full-fails: the time until the VIP moves when the full service is killed, is frozen, \
-    or stops accepting while its clients leave. busy: a hang, a full queue on the uplink, and a power failure, below the limit. \
-    throughput: requests a second, in --runs turns of --round. cpu: the daemons' processor time with 100000 idle --connections.
+    or stops accepting while its clients leave. busy: a hang, a full queue on the uplink, a leak of descriptors while all clients \
+    stay, and a power failure, below the limit. throughput: requests a second, in --runs turns of --round. cpu: the daemons' \
+    processor time with 100000 idle --connections.
 
     Exit status: 0 everything within its budget, 1 something was not, 2 the measurement could not be made.
     """

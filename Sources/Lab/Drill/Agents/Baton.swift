@@ -3,6 +3,7 @@
 import Base
 import Control
 import Glibc
+import Settings
 import Testbed
 
 /// One build of Baton.
@@ -83,7 +84,10 @@ package struct Baton: FailoverAgent {
   package func configure(_ host: Host, in lab: Lab, plan: ClusterPlan, adding line: String = "") throws(DrillError) {
     let key = lab.directory + "/key"
     if access(key, F_OK) != 0 { try Files.write(Self.freshKey(), to: key, mode: 0o600) }
-    let text = Self.configuration(of: host, in: lab, plan: plan, key: key)
+    let text: String =
+      plan.isPlain
+      ? Self.plainConfiguration(of: host, in: lab, plan: plan, key: key)
+      : Self.configuration(of: host, in: lab, plan: plan, key: key)
     try Files.write("\(text)\n\(line)\n", to: configurationPath(on: host))
   }
 
@@ -218,6 +222,29 @@ package struct Baton: FailoverAgent {
       \(nodes.joined(separator: "\n"))
       groups:
       \(groups.joined())
+      """
+  }
+
+  /// One group on one network. An optional key appears only where the plan differs from its default, because even a key
+  /// that repeats a default can turn off a rule that would choose another value.
+  private static func plainConfiguration(of host: Host, in lab: Lab, plan: ClusterPlan, key: String) -> String {
+    let nodes: [String] = lab.hosts.map { "\($0.name): { address: \($0.addresses[0]) }" }
+    let priorities: [String] = lab.hosts.map { "\($0.name): \(ClusterPlan.priorities[$0.number])" }
+    var addresses: [String] = ["\(Lab.virtualAddress)/\(Lab.prefixLength) on eth0"]
+    if plan.hasIPv6 { addresses.append("\"\(Lab.virtualAddress6)/64 on eth0\"") }
+    return """
+      cluster: drill
+      node: \(host.name)
+      key-file: \(key)
+      \(plan.interval == ClusterSettings.defaultInterval ? "" : "heartbeat: { interval: \(milliseconds(plan.interval)) }")
+      nodes: { \(nodes.joined(separator: ", ")) }
+      groups:
+        \(ClusterPlan.groupName(0)):
+          virtual-addresses: [\(addresses.joined(separator: ", "))]
+          priority: { \(priorities.joined(separator: ", ")) }
+          \(plan.probes ? "probes: { site: { http: \"http://127.0.0.1/\" } }" : "")
+          \(plan.preempt ? "" : "preempt: false")
+      \(plan.hook == nil ? "" : hooks(on: host, wait: plan.hookWaits))
       """
   }
 

@@ -48,6 +48,8 @@ package struct ClusterPlan: Hashable, Sendable {
   package var timeout: Duration?
   /// Whether the first group also has an IPv6 address, `Lab.virtualAddress6`.
   package var hasIPv6: Bool = false
+  /// Whether Baton's file leaves all timing to the defaults; see `Baton.plainConfiguration`.
+  var isPlain: Bool = false
 
   /// Probes of one kind, spread over the groups.
   package struct ManyProbes: Hashable, Sendable {
@@ -73,6 +75,13 @@ package struct ClusterPlan: Hashable, Sendable {
 
   package init(interval: Duration) {
     self.interval = interval
+  }
+
+  /// A pair with one group and one `http` probe, as a user would write it by hand.
+  static func plain(interval: Duration = ClusterSettings.defaultInterval) -> ClusterPlan {
+    var plan = ClusterPlan(interval: interval)
+    plan.isPlain = true
+    return plan
   }
 
   /// Keeps the timeout at its shortest, in whole milliseconds, so that one fault does not lengthen it for the next.

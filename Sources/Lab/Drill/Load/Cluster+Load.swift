@@ -1,7 +1,6 @@
 // The cluster of `failover-drill measure load`: two hosts with nginx, or with HAProxy in front of nginx.
 
 import Base
-import Settings
 import Testbed
 
 extension Cluster where Plan == LoadSetup {
@@ -27,9 +26,8 @@ extension Cluster where Plan == LoadSetup {
   func settle() throws(DrillError) {
     let observer = try ARPWatch(in: lab, period: plan.situation.resolution)
     watch = observer
-    let defaults = ClusterPlan(interval: ClusterSettings.defaultInterval)
     try require("\(alpha.name) to be master beside a standby") {
-      observer.answered(by: [alpha]) && agent.agent.hasSettled(master: alpha, backups: [beta], plan: defaults)
+      observer.answered(by: [alpha]) && agent.agent.hasSettled(master: alpha, backups: [beta], plan: .plain())
     }
     plan.settled = MonotonicClock.now
   }

@@ -38,7 +38,7 @@ package struct LoadMeasurement: Sendable {
       guard !chosen.isEmpty else { continue }
       narrate("load: " + chosen.map(\.rawValue).joined(separator: ", "))
       switch family {
-      case .full, .fullFails, .busy: try sideBySide(chosen, workspace, report)
+      case .full, .fullFails, .busy: try sideBySide(chosen, workspace, narrate, report)
       case .throughput: for situation in chosen { try throughput(situation, workspace).forEach(report) }
       case .cpu:
         for situation in chosen {
@@ -74,12 +74,20 @@ package struct LoadMeasurement: Sendable {
     return clusters
   }
 
-  private func sideBySide(_ situations: [LoadSituation], _ workspace: Workspace, _ report: (Finding) -> Void)
+  private func sideBySide(
+    _ situations: [LoadSituation],
+    _ workspace: Workspace,
+    _ narrate: (String) -> Void,
+    _ report: (Finding) -> Void
+  )
     throws(DrillError)
   {
     let clusters: [Cluster<LoadSetup>] = try prepare(situations, workspace)
     defer { SideBySide.remove(clusters) }
-    try SideBySide.run(clusters.map { TrafficRun(cluster: $0, duration: duration) }) { report($1) }
+    try SideBySide.run(clusters.map { TrafficRun(cluster: $0, duration: duration) }) { number, finding in
+      report(finding)
+      if finding.passed == false { narrate(clusters[number].logTails(lines: 25).joined(separator: "\n")) }
+    }
   }
 
   /// The contenders take turns, since the speed of the machine varies.

@@ -13,6 +13,8 @@ package enum LoadSituation: String, CaseIterable, Sendable {
   case haproxyFrozen = "haproxy-frozen"
   case haproxyNoAccept = "haproxy-no-accept"
   case hang, uplink
+  /// nginx accepts nobody, but goes on answering its open connections. None of its few clients leaves.
+  case leak
   case powerOff = "power-off"
   case keepAlive = "keep-alive"
   case noKeepAlive = "no-keep-alive"
@@ -38,7 +40,7 @@ package enum LoadSituation: String, CaseIterable, Sendable {
     switch self {
     case .nginxLong, .nginxShort, .haproxyLong, .haproxyShort: .full
     case .nginxKilled, .nginxFrozen, .nginxNoAccept, .haproxyKilled, .haproxyFrozen, .haproxyNoAccept: .fullFails
-    case .hang, .uplink, .powerOff: .busy
+    case .hang, .uplink, .leak, .powerOff: .busy
     case .keepAlive, .noKeepAlive: .throughput
     case .idle, .idleConntrack, .idleElsewhere: .cpu
     }
@@ -65,7 +67,8 @@ package enum LoadSituation: String, CaseIterable, Sendable {
 
   var clients: Int {
     switch request {
-    case .long: 220
+    // Each client that stays lets Baton wait two seconds longer for a service that accepts nobody.
+    case .long: self == .leak ? 3 : 220
     // A new connection then waits 2 s for HAProxy, which is longer than a probe does.
     case .short: limit + 2 * WebRequest.shortRate
     case .bulk: 50

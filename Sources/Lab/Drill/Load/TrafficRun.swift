@@ -12,6 +12,8 @@ struct TrafficRun: CountingRun {
 
   /// Clients are served this long before a fault, so that a probe has noticed a full service.
   private static let lead: Duration = .seconds(5)
+  /// The clients of `leak` delay the move, so its wait cannot be shortened further.
+  private static let shortestLeak: Duration = .seconds(20)
   private static let longestWait: Duration = .seconds(Load.leavingSeconds + 5)
   private static let longestCongestion: Duration = .seconds(15)
 
@@ -60,7 +62,7 @@ struct TrafficRun: CountingRun {
     try verify(isOnAlpha ? seconds.last == true : seconds.contains(true), else: "the service did not have its load")
     let fault: Instant = MonotonicClock.now
     try inject(load)
-    let patience: Duration = min(max(duration, Self.lead), Self.longestWait)
+    let patience: Duration = min(max(duration, situation == .leak ? Self.shortestLeak : Self.lead), Self.longestWait)
     _ = MonotonicClock.wait(atMost: isOnAlpha ? patience : .zero, every: .milliseconds(50)) {
       // To a process check, a zombie still exists.
       service.reap()
@@ -73,7 +75,7 @@ struct TrafficRun: CountingRun {
       let figures: [String: Double] = ["movedBefore": -delay.milliseconds]
       return cluster.agent.finding(in: situation, "moved before the fault", figures: figures, budget: (budget, false))
     }
-    if [.nginxNoAccept, .haproxyNoAccept].contains(situation) { try verifyBacklog(load) }
+    if [.nginxNoAccept, .haproxyNoAccept, .leak].contains(situation) { try verifyBacklog(load) }
     let text: String = delay.map { "moved after \($0.readable)" } ?? "no move in \(patience.readable)"
     let figures: [String: Double] = delay.map { ["movedAfter": $0.milliseconds] } ?? ["waited": patience.milliseconds]
     guard situation == .powerOff else {
@@ -86,19 +88,21 @@ struct TrafficRun: CountingRun {
   private func inject(_ load: Load) throws(DrillError) {
     switch situation {
     case .powerOff: try cluster.inject(.powerOff(cluster.alpha))
-    case .nginxNoAccept, .haproxyNoAccept:
+    case .nginxNoAccept, .haproxyNoAccept, .leak:
       // As after a leak of descriptors, accept(2) fails while the open connections are still served.
       try Tool.run(["prlimit", "--pid", "\(service.pid)", "--nofile=0:"])
-      load.leave()
+      if situation != .leak { load.leave() }
     case .nginxKilled, .haproxyKilled: service.signal(SIGKILL)
     default: service.signal(SIGSTOP)
     }
   }
 
-  /// Verifies that connections wait for the service although clients have made room.
+  /// Verifies that connections wait for the service although it has room.
   private func verifyBacklog(_ load: Load) throws(DrillError) {
+    // In `leak` no client connects again, and a probe may not either.
+    try cluster.lab.shell(on: cluster.alpha, "bash -c ': </dev/tcp/127.0.0.1/\(Service.port)'")
     MonotonicClock.sleep(for: .seconds(1))
-    try verify(load.webLog().left > 0, else: "no client left")
+    try verify(load.webLog().left > 0 || situation == .leak, else: "no client left")
     let waiting: Int = try cluster.number(after: "LISTEN", from: "ss -4Hltn sport = :\(Service.port)")
     try verify(waiting > 0, else: "the service still accepts connections")
   }
