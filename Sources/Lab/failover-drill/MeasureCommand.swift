@@ -50,7 +50,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "How many probes each agent has, each asking once a second.")
   var probes = 1_000
 
-  @Option(help: "How often each event is measured. (default: quorum, vrrp 11; routed 1; hiccups 5 power-offs; load 5)")
+  @Option(help: "How often each event is measured. (default: quorum, vrrp 11; routed 1; hiccups and load 5)")
   var runs: Int?
 
   @Option(name: .customLong("event"), help: "With quorum and vrrp: what happens; may be repeated. All unless given.")

@@ -54,13 +54,14 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
     takes, and whether two hosts ever answer. ExaBGP and FRR go through the power-off in Baton's place. The --fabric \
     has three FRR leaves with their own ASes and a spine: a frozen master and a drained handover, with each `outbid`.
 
-    hiccups: --table, --fault and --setup select from three tables. outages: how long new connections are not served with the \
-    defaults when the master's daemon stalls, its host pauses or its frames are dropped (blip), for 300ms, 1s and 2500ms, beside \
-    keepalived; also a pause within `heartbeat.timeout`. connections: how many of 60 finish and how many hooks run after 1s of a \
-    stall, a blip or a one-way cut (egress, ingress), and after 10s of a full queue; with defaults, restart-hook and no-preempt, \
-    beside keepalived and --baseline. power: a power-off with defaults and log-hook beside --baseline, and with start-hook beside \
-    keepalived. Hooks have `run-hooks: when-final`. --hold injects nothing, counts the hiccups that the \
-    load of this machine causes, and shows how the timeout adapts to them.
+    hiccups: plain files with one `http` probe, beside --baseline. --table, --fault and --setup select from four tables. outages: \
+    how long new connections are not served when the master's daemon stalls, its host pauses or its frames are dropped (blip), \
+    for 300ms, 1s and 2500ms, beside keepalived; also a pause within `heartbeat.timeout`. connections: how many finish of 70 that \
+    were open before the fault and of 20 that are opened during it, and how many hooks run, after 1s of a stall, a blip or a \
+    one-way cut (egress, ingress), and after 10s of a full queue; with defaults, restart-hook, when-final and no-preempt, beside \
+    keepalived. power: --runs power-offs with defaults and when-final, and with start-hook also beside keepalived. crash: --runs \
+    crashes of the service with defaults. --hold injects nothing, counts the hiccups that the load of this machine causes, and \
+    shows how the timeout adapts to them.
 
     moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \
     failbacks, in turns with --baseline. Prints medians with their 95 % confidence intervals.

@@ -18,10 +18,12 @@ package struct Load {
     case checked(to: [String], turns: Int = 1)
     /// Clients of the hosts' own web servers. They have no timeout, and connect again when a connection ends.
     case web(WebRequest, clients: Int)
+    /// Keep-alive connections to the same servers. Some are open from the start, and others follow in the time after `arrive`.
+    case visitors(arrivingOver: Duration)
   }
 
   /// The behaviour of one connection.
-  package enum Kind: String, Sendable {
+  package enum Kind: String, CaseIterable, Sendable {
     /// Sends nothing. In the pattern `checked`, its answer comes at the end of the run.
     case waiting
     /// Receives data every 50 ms, and sends only acknowledgements.
@@ -32,10 +34,12 @@ package struct Load {
     case short
     /// Sends one request, which is answered after about a second.
     case long
-    /// Sends several requests, 50 ms apart.
+    /// Sends several requests.
     case keepAlive = "keep_alive"
     /// Sends one request from a source port that it has used before.
     case reused
+    /// Like `keepAlive`, but opened during a fault.
+    case late
 
     /// The kinds of the pattern `checked`.
     package static let checked: [Kind] = [.waiting, .downloading, .chatting]
@@ -50,7 +54,7 @@ package struct Load {
     package let failure: String?
   }
 
-  /// How many connections stay open; 0 for the pattern `mixed`.
+  /// How many connections are open from the start; 0 for the pattern `mixed`.
   package let count: Int
   private var servers: [ChildProcess] = []
   private var clients: [ChildProcess] = []
@@ -82,7 +86,10 @@ package struct Load {
       }
     case .web(let request, let count):
       self.count = count
-      try start(Self.webProgram, [Lab.virtualAddress, request.rawValue, "\(count)"], servedBy: [], in: cluster)
+      try start(Self.webProgram, [Lab.virtualAddress, request.rawValue, "\(count)"], log: "web", in: cluster)
+    case .visitors(let length):
+      count = Self.visitors.early
+      try start(Self.visitorsProgram, [Lab.virtualAddress, "\(length.milliseconds)"], log: "visitors", in: cluster)
     }
   }
 
@@ -105,7 +112,7 @@ package struct Load {
   /// Whether every connection has ended.
   var haveAllEnded: Bool { clients.allSatisfy { Self.lines(of: $0).last == "done" } }
 
-  /// Asks the patterns `mixed`, `checked` and `web` to complete their connections, and waits for that. A connection that hangs
+  /// Asks any pattern but `idle` to complete its connections, and waits for that. A connection that hangs
   /// without a timeout is missing from the result.
   ///
   /// - Parameter timeout: The default covers TCP's next retransmission after an interruption of 3 s.
@@ -153,23 +160,33 @@ package struct Load {
     for client in clients { client.signal(SIGUSR2) }
   }
 
+  /// Has the late clients of the pattern `visitors` connect one by one.
+  func arrive() {
+    for client in clients { client.signal(SIGUSR2) }
+  }
+
+  /// How many connections of the pattern `visitors` a host has answered.
+  func served(by host: Host) -> Int { clients.flatMap(Self.lines).count { $0 == "served by \(host.name)" } }
+
   /// Kills clients and servers.
   package func end() {
     for process in clients + servers { process.end() }
   }
 
   /// Starts a server on each of some hosts, and then one client.
+  ///
+  /// - Parameter name: The start of the logs' names, which must differ between patterns that run at the same time.
   private mutating func start<Plan>(
     _ program: String,
     _ arguments: [String],
-    servedBy hosts: [Host],
+    servedBy hosts: [Host] = [],
+    log name: String = "load",
     in cluster: Cluster<Plan>
   )
     throws(DrillError) where Plan.Net == Lab
   {
     let lab: Lab = cluster.lab
-    // The pattern `web`, which starts no server, may run beside another one.
-    let log: String = hosts.isEmpty ? "web-clients.log" : "load-\(clients.count).log"
+    let log: String = "\(name)-\(clients.count).log"
     let python: [String] = ["python3", "-c", Self.prelude + program]
     let started: [ChildProcess] = try hosts.map { (host: Host) throws(DrillError) in
       try Files.write("", to: "\(host.directory)/\(log)")

@@ -36,9 +36,9 @@ extension [Load.End] {
   /// How many clients got all their bytes.
   package var finished: Int { count { $0.failure == nil } }
 
-  /// Says how many connections of the pattern `checked` finished, broke and hung.
+  /// Says how many connections finished, broke and hung.
   package func summary(of opened: Int) -> String {
-    let broken: [String] = Load.Kind.checked.compactMap { kind in
+    let broken: [String] = Load.Kind.allCases.compactMap { kind in
       let failures: [String] = filter { $0.kind == kind }.compactMap(\.failure)
       return failures.first.map { "\(failures.count) \(kind.rawValue): \($0)" }
     }

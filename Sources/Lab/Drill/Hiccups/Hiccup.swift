@@ -43,9 +43,10 @@ package enum Hiccup: String, CaseIterable, Sendable {
 
 extension Cluster where Plan == ClusterPlan {
   /// Waits until beta knows the connections, and so could reset them.
-  package func awaitReplication(of load: Load) {
+  package func awaitReplication(of loads: Load...) {
     guard agent.resetsConnections else { return }
-    expect("beta to list the connections", every: .milliseconds(50)) { agent.listedConnections(on: beta) >= load.count }
+    let count: Int = loads.map(\.count).reduce(0, +)
+    expect("beta to list the connections", every: .milliseconds(50)) { agent.listedConnections(on: beta) >= count }
   }
 
   /// Waits until alpha alone serves the group, and beta stands ready.

@@ -10,24 +10,27 @@ package struct HiccupMeasurement: Sendable {
   package enum Table: String, CaseIterable, Sendable {
     /// How long new connections are not served during a hiccup.
     case outages
-    /// How many open connections survive a `Disturbance`, and how many hooks run.
+    /// How many old and new connections survive a `Disturbance`, and how many hooks run.
     case connections
     /// The cost of a power failure.
     case power
+    /// The cost of a crash of the service.
+    case crash
 
     package var rows: [Row] {
       switch self {
       case .outages: [.stall, .pause, .blip, .timeout]
       case .connections: Row.allCases.filter { Disturbance(rawValue: $0.rawValue) != nil }
       case .power: [.powerOff]
+      case .crash: [.crash]
       }
     }
 
     package var setups: [HiccupSetup] {
       switch self {
-      case .outages: [.defaults]
-      case .connections: [.defaults, .restartHook, .noPreempt]
-      case .power: [.defaults, .logHook, .startHook]
+      case .outages, .crash: [.defaults]
+      case .connections: [.defaults, .restartHook, .whenFinal, .noPreempt]
+      case .power: [.defaults, .whenFinal, .startHook]
       }
     }
   }
@@ -38,6 +41,8 @@ package struct HiccupMeasurement: Sendable {
     /// A pause that is shorter than `heartbeat.timeout`.
     case timeout
     case powerOff = "power-off"
+    /// nginx is killed.
+    case crash
     case masterEgress = "master-egress"
     case masterIngress = "master-ingress"
     case standbyEgress = "standby-egress"
@@ -46,7 +51,7 @@ package struct HiccupMeasurement: Sendable {
   }
 
   package let agent: Baton
-  /// Another build of Baton, for the tables `connections` and `power`.
+  /// Another build of Baton, which gets the same files.
   package var baseline: Baton?
   /// keepalived at its defaults, where it is installed.
   package var keepalived: Keepalived?
@@ -56,7 +61,7 @@ package struct HiccupMeasurement: Sendable {
   package var setups: [HiccupSetup] = HiccupSetup.allCases
   /// How long the hiccups last; nil for the usual lengths.
   package var lengths: [Duration]?
-  /// How many power failures each build goes through.
+  /// How many power failures and crashes each build goes through.
   package var runs: Int = 5
 
   private static let timedLengths: [Duration] = [.milliseconds(300), .seconds(1), .milliseconds(2_500)]
@@ -89,19 +94,24 @@ package struct HiccupMeasurement: Sendable {
         } else if row == .timeout {
           findings += try outlast(workspace, narrate)
         } else {
-          for setup in chosen { findings += try cutPower(setup, workspace, narrate) }
+          for setup in chosen { findings += try fail(row, setup, workspace, narrate) }
         }
       }
     }
     return findings
   }
 
-  /// keepalived, unless it could not run the setup's hook on this machine.
-  private func yardstick(for setup: HiccupSetup, _ narrate: (String) -> Void) -> Keepalived? {
-    guard setup.hook != nil, keepalived?.obstacle(to: .serviceCrash) != nil else { return keepalived }
+  /// This build, and then the others. keepalived is left out if it could not run the setup's hook on this machine.
+  private func contenders(for setup: HiccupSetup, _ narrate: (String) -> Void) -> [LoadContender] {
+    guard let keepalived else { return builds }
+    guard setup.hook != nil, keepalived.obstacle(to: .serviceCrash) != nil else {
+      return builds + [.keepalived(keepalived)]
+    }
     narrate("left out: keepalived cannot run its notify script in a user namespace")
-    return nil
+    return builds
   }
+
+  private var builds: [LoadContender] { [.baton(agent)] + (baseline.map { [.baseline($0)] } ?? []) }
 
   private func count(
     _ disturbance: Disturbance,
@@ -111,9 +121,10 @@ package struct HiccupMeasurement: Sendable {
   ) throws(DrillError) -> [Finding] {
     var entries: [KeptConnections.Entry] = []
     for setup in setups {
-      entries.append((setup, .baton(agent)))
-      if let baseline { entries.append((setup, .baseline(baseline))) }
-      if let other = yardstick(for: setup, narrate) { entries.append((setup, .keepalived(other))) }
+      // keepalived has no such key, so its row would repeat that of the other hook.
+      for contender in setup == .whenFinal ? builds : contenders(for: setup, narrate) {
+        entries.append((setup, contender))
+      }
     }
     let usual: Duration = disturbance == .fullQueue ? .seconds(10) : .seconds(1)
     var findings: [Finding] = []
@@ -124,12 +135,20 @@ package struct HiccupMeasurement: Sendable {
     return findings
   }
 
-  private func cutPower(_ setup: HiccupSetup, _ workspace: Workspace, _ narrate: (String) -> Void) throws(DrillError)
+  private func fail(_ row: Row, _ setup: HiccupSetup, _ workspace: Workspace, _ narrate: (String) -> Void)
+    throws(DrillError)
     -> [Finding]
   {
-    let failure = PowerFailure(setup: setup, agent: agent, interval: interval, runs: runs)
-    guard setup == .startHook else { return try failure.run(beside: baseline, workspace: workspace, narrate: narrate) }
-    return try failure.timeService(beside: yardstick(for: setup, narrate), workspace: workspace, narrate: narrate)
+    let fault = LastingFault(isCrash: row == .crash, setup: setup, interval: interval, runs: runs)
+    if row == .powerOff, setup != .startHook {
+      return try fault.timePings(builds, workspace: workspace, narrate: narrate)
+    }
+    // keepalived has no check here, so it would not notice a crash.
+    return try fault.timeService(
+      row == .crash ? builds : contenders(for: setup, narrate),
+      workspace: workspace,
+      narrate: narrate
+    )
   }
 
   private func compare(
@@ -144,14 +163,12 @@ package struct HiccupMeasurement: Sendable {
     var findings: [Finding] = []
     for length in lengths ?? Self.timedLengths {
       let title: String = "\(hiccup.rawValue) \(length.readable)"
-      let plan = ClusterPlan(interval: interval)
-      findings += try measure(hiccup, for: length, agent, plan, workspace, narrate).map { outcome in
-        Self.finding(title, outcome, budget)
-      }
-      guard let keepalived else { continue }
-      let slow = ClusterPlan(interval: Keepalived.defaultInterval)
-      findings += try measure(hiccup, for: length, keepalived, slow, workspace, narrate).map { outcome in
-        Self.finding("\(title), \(keepalived.name)", outcome, nil)
+      for contender in contenders(for: .defaults, narrate) {
+        let plan: ClusterPlan = .plain(interval: contender.agent is Keepalived ? Keepalived.defaultInterval : interval)
+        findings += try measure(hiccup, for: length, contender.agent, plan, workspace, narrate).map { outcome in
+          contender.isJudged
+            ? Self.finding(title, outcome, budget) : Self.finding("\(title), \(contender.name)", outcome, nil)
+        }
       }
     }
     return findings

@@ -14,7 +14,7 @@ struct KeptConnections {
   let length: Duration
   let interval: Duration
 
-  /// The clients take turns, so that nine labs leave two cores mostly idle.
+  /// The clients take turns, so that a dozen labs leave two cores mostly idle.
   private static let turns: Int = 4
 
   func run(_ entries: [Entry], workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
@@ -50,8 +50,16 @@ struct KeptConnections {
     for (entry, cluster) in zip(entries, clusters) {
       try cluster.settle()
       let connections = try Load(.checked(to: [Lab.virtualAddress], turns: Self.turns), in: cluster)
+      let visitors = try Load(.visitors(arrivingOver: length), in: cluster)
       runs.append(
-        DisturbedRun(disturbance: disturbance, length: length, entry: entry, cluster: cluster, connections: connections)
+        DisturbedRun(
+          disturbance: disturbance,
+          length: length,
+          entry: entry,
+          cluster: cluster,
+          connections: connections,
+          visitors: visitors
+        )
       )
     }
     var findings: [Finding] = []
@@ -71,33 +79,47 @@ private struct DisturbedRun: CountingRun {
   let entry: KeptConnections.Entry
   let cluster: Cluster<ClusterPlan>
   let connections: Load
+  /// These use the probed port, which alone is drained by default.
+  let visitors: Load
 
   /// The finding has no figures if a lengthened timeout may have hidden the fault.
   func run() throws(DrillError) -> Finding {
-    cluster.awaitReplication(of: connections)
+    cluster.awaitReplication(of: connections, visitors)
     let timeout: Duration? = hidingTimeout
     let earlierHooks: Int = cluster.hookRuns
     let earlierChanges: Int = cluster.agent.stateChanges(on: cluster.beta)
-    try disturbance.strike(cluster, for: length)
+    try disturbance.strike(cluster, for: length, onset: visitors.arrive)
     // A node that wrongly thinks the move final resets the clients and runs its hook only now.
     MonotonicClock.sleep(for: GroupSettings.defaultRideThrough + .seconds(1))
-    let ends: [Load.End] = connections.finish()
+    let ends: [Load.End] = connections.finish() + visitors.finish()
+    let early: [Load.End] = ends.filter { $0.kind != .late }
+    let late: [Load.End] = ends.filter { $0.kind == .late }
+    let opened: Int = connections.count + visitors.count
     let hooks: Int = cluster.hookRuns - earlierHooks
     let changes: Int = cluster.agent.stateChanges(on: cluster.beta) - earlierChanges
-    let isKept: Bool = ends.finished == connections.count && hooks == 0 && cluster.problems.isEmpty
+    let isKept: Bool = ends.finished == opened + Load.visitors.late && hooks == 0 && cluster.problems.isEmpty
 
     let subject: String = "\(disturbance.rawValue) \(length.readable), \(entry.setup.rawValue), \(entry.contender.name)"
     let budget: String = entry.contender.isJudged ? "all finish, no hook" : ""
     if let timeout, isKept, changes == 0 {
       return .leftOut(subject, "the timeout had grown to \(timeout.readable) before the fault", budget: budget)
     }
-    let facts: String = "\(ends.summary(of: connections.count)); hooks run: \(hooks), state changes: \(changes)"
+    let onStandby: Int = visitors.served(by: cluster.beta)
+    let facts: [String] = [
+      "open before: \(early.summary(of: opened))",
+      "opened during: \(late.summary(of: Load.visitors.late)), \(onStandby) on beta",
+      "hooks run: \(hooks), state changes: \(changes)",
+    ]
+    let counts: [String: Int] = [
+      "finished": early.finished, "finishedLate": late.finished, "servedByStandby": onStandby, "hooks": hooks,
+      "stateChanges": changes,
+    ]
     return Finding(
       subject: subject,
-      measured: ([facts] + cluster.problems).joined(separator: "; "),
+      measured: (facts + cluster.problems).joined(separator: "; "),
       budget: budget,
       passed: entry.contender.isJudged ? isKept : nil,
-      figures: ["finished": Double(ends.finished), "hooks": Double(hooks), "stateChanges": Double(changes)]
+      figures: counts.mapValues { Double($0) }
     )
   }
 

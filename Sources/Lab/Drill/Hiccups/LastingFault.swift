@@ -1,20 +1,19 @@
-// Measures the cost of ride-through when the master does not return: old connections are reset later, and new ones lose nothing.
+// Measures the cost of a fault that does not pass: a power failure of the master, or a crash of its service.
 
 import Base
 import Settings
 import Testbed
 
-/// Cuts the master's power several times. The contenders take turns, since the speed of the machine varies.
-struct PowerFailure {
+/// Brings a fault about several times. The contenders take turns, since the speed of the machine varies.
+struct LastingFault {
+  /// Whether only the service dies. Otherwise the host loses power.
+  let isCrash: Bool
   let setup: HiccupSetup
-  let agent: Baton
   let interval: Duration
   let runs: Int
 
   /// How long after the ride-through the last client may be told.
   private static let bound: Duration = .milliseconds(250)
-  /// The medians of two identical builds may differ by this much.
-  private static let noise: Duration = .milliseconds(10)
 
   private struct Outcome {
     let pingOutage: Duration
@@ -22,42 +21,46 @@ struct PowerFailure {
     let told: Duration?
   }
 
-  private var title: String { setup == .defaults ? "power-off" : "power-off, \(setup.rawValue)" }
+  private var title: String { (isCrash ? "crash" : "power-off") + (setup == .defaults ? "" : ", \(setup.rawValue)") }
 
-  /// Measures the outage of pings, and when the waiting clients are reset.
-  func run(beside baseline: Baton?, workspace: Workspace, narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var own: [Outcome] = []
-    var other: [Outcome] = []
+  /// The medians of two identical builds may differ by this much.
+  private var noise: Duration { .milliseconds(isCrash ? 3 : 10) }
+
+  /// Measures the outage of pings after a power failure, and when the waiting clients are reset.
+  func timePings(_ contenders: [LoadContender], workspace: Workspace, narrate: (String) -> Void) throws(DrillError)
+    -> [Finding]
+  {
+    var outcomes: [[Outcome]] = contenders.map { _ in [] }
     for run in 1...runs {
       narrate("hiccups: \(title), \(run) of \(runs)")
-      own.append(try measure(.baton(agent), workspace))
-      if let baseline { other.append(try measure(.baseline(baseline), workspace)) }
+      for turn in contenders.indices { outcomes[turn].append(try measure(contenders[turn], workspace)) }
     }
-    let allowed: Duration? = other.isEmpty ? nil : other.map(\.pingOutage).median + Self.noise
-    var findings: [Finding] = [
-      Self.outage(own.map(\.pingOutage), "\(title), ping", allowed: allowed),
-      Self.resets(of: own, title, allowed: GroupSettings.defaultRideThrough + Self.bound),
-    ]
-    if let baseline {
-      let subject: String = "\(title), \(baseline.name) \(try baseline.version())"
-      findings.append(Self.outage(other.map(\.pingOutage), "\(subject), ping", allowed: nil))
-      findings.append(Self.resets(of: other, subject, allowed: nil))
+    let allowed: Duration = GroupSettings.defaultRideThrough + Self.bound
+    let resets: [Finding] = zip(contenders, outcomes).map { contender, own in
+      Self.resets(of: own, "\(title), \(contender.name)", allowed: contender.isJudged ? allowed : nil)
     }
-    return findings
+    return compare(outcomes.map { $0.map(\.pingOutage) }, of: contenders, "ping") + resets
   }
 
   /// Measures how long new connections are not served, which includes the wait for a hook that starts the service.
-  func timeService(beside keepalived: Keepalived?, workspace: Workspace, narrate: (String) -> Void) throws(DrillError)
+  func timeService(_ contenders: [LoadContender], workspace: Workspace, narrate: (String) -> Void) throws(DrillError)
     -> [Finding]
   {
-    var contenders: [LoadContender] = [.baton(agent)]
-    if let keepalived { contenders.append(.keepalived(keepalived)) }
     var outages: [[Duration]] = contenders.map { _ in [] }
     for run in 1...runs {
       narrate("hiccups: \(title), \(run) of \(runs)")
       for turn in contenders.indices { outages[turn].append(try serviceOutage(contenders[turn], workspace)) }
     }
-    return zip(contenders, outages).map { Self.outage($1, "\(title), \($0.name), new connections", allowed: nil) }
+    return compare(outages, of: contenders, "new connections")
+  }
+
+  /// The judged build may be no slower than the baseline, unless a hook that runs at once makes it wait.
+  private func compare(_ outages: [[Duration]], of contenders: [LoadContender], _ client: String) -> [Finding] {
+    let baseline: Int? = contenders.firstIndex { if case .baseline = $0 { true } else { false } }
+    let allowed: Duration? = setup == .startHook ? nil : baseline.map { outages[$0].median + noise }
+    return zip(contenders, outages).map { contender, own in
+      outage(own, "\(title), \(contender.name), \(client)", allowed: contender.isJudged ? allowed : nil)
+    }
   }
 
   private func serviceOutage(_ contender: LoadContender, _ workspace: Workspace) throws(DrillError) -> Duration {
@@ -65,9 +68,9 @@ struct PowerFailure {
     let cluster = try Cluster(agent: contender.agent, plan: plan, workspace: workspace).settled()
     defer { cluster.tearDown() }
     try cluster.startClient()
-    // The fault comes at a random point between two advertisements.
+    // The fault comes at a random point between two advertisements, or two attempts of the probe.
     MonotonicClock.sleep(for: Keepalived.defaultInterval.scaled(by: Double.random(in: 0..<1)))
-    try cluster.inject(.powerOff(cluster.alpha))
+    try cluster.inject(isCrash ? .crash(.web, on: cluster.alpha) : .powerOff(cluster.alpha))
     try cluster.require("beta's service to answer") { cluster.prober?.latestHost == cluster.beta.number }
     return try cluster.finish().client.longestOutage
   }
@@ -103,7 +106,7 @@ struct PowerFailure {
     )
   }
 
-  private static func outage(_ outages: [Duration], _ subject: String, allowed: Duration?) -> Finding {
+  private func outage(_ outages: [Duration], _ subject: String, allowed: Duration?) -> Finding {
     let worst: Duration = outages.max() ?? .zero
     return Finding(
       subject: subject,
