@@ -6,6 +6,7 @@ import Heartbeats
 extension ByteWriter {
   /// Writes a record as a block.
   mutating func write(_ record: GroupRecord) {
+    let empty: UInt128 = record.emptyBlocks
     writeBlock(BlockType.group.rawValue) { writer in
       writer.write(record.id.rawValue)
       writer.write(record.state.rawValue)
@@ -48,43 +49,43 @@ extension ByteWriter {
       if !record.addresses.isEmpty { writer.writeBlock(kind.rawValue) { $0.write(record.addresses) } }
       if !record.leaving.isEmpty { writer.writeBlock(BlockType.leaving.rawValue) { $0.write(record.leaving) } }
       if let digest = record.addressDigest { writer.writeBlock(BlockType.digest.rawValue) { $0.write(digest) } }
-      writer.writeEmptyBlock(.held, of: record)
+      writer.writeEmptyBlock(.held, ifIn: empty)
       if record.unrouted > 0 { writer.writeBlock(BlockType.unrouted.rawValue) { $0.write(record.unrouted) } }
-      writer.writeEmptyBlock(.manual, of: record)
-      writer.writeEmptyBlock(.lastMaster, of: record)
-      writer.writeEmptyBlock(.anycast, of: record)
+      writer.writeEmptyBlock(.manual, ifIn: empty)
+      writer.writeEmptyBlock(.lastMaster, ifIn: empty)
+      writer.writeEmptyBlock(.anycast, ifIn: empty)
       if let displaced = record.displaced {
         writer.writeBlock(BlockType.displaced.rawValue) { writer in
           writer.write(displaced.node.rawValue)
           writer.write(UInt8(displaced.isBarred ? 1 : 0))
         }
       }
-      writer.writeEmptyBlock(.awaitsReturn, of: record)
-      writer.writeEmptyBlock(.awaitsCloud, of: record)
+      writer.writeEmptyBlock(.awaitsReturn, ifIn: empty)
+      writer.writeEmptyBlock(.awaitsCloud, ifIn: empty)
       if let round = record.recheck { writer.writeBlock(BlockType.recheck.rawValue) { $0.write(round) } }
       if let round = record.rechecked { writer.writeBlock(BlockType.rechecked.rawValue) { $0.write(round) } }
       if let manual = record.handoverOnly { writer.writeBlock(BlockType.manualLists.rawValue) { $0.write(manual) } }
       if let sessions = record.bgpSessions { writer.writeBlock(BlockType.sessions.rawValue) { $0.write(sessions) } }
       if let role = record.role { writer.writeBlock(BlockType.role.rawValue) { $0.write(role) } }
-      writer.writeHealth(of: record)
-      writer.writeIncumbency(of: record)
+      writer.writeHealth(of: record, empty: empty)
+      writer.writeIncumbency(of: record, empty: empty)
     }
   }
 
-  /// Writes an empty block if the record has it.
-  mutating func writeEmptyBlock(_ type: BlockType, of record: GroupRecord) {
-    if record.emptyBlocks & type.bit != 0 { writeBlock(type.rawValue) { _ in } }
+  /// Writes an empty block if it is among a record's `emptyBlocks`.
+  mutating func writeEmptyBlock(_ type: BlockType, ifIn empty: UInt128) {
+    if empty & type.bit != 0 { writeBlock(type.rawValue) { _ in } }
   }
 
-  private mutating func writeHealth(of record: GroupRecord) {
-    writeEmptyBlock(.restarting, of: record)
+  private mutating func writeHealth(of record: GroupRecord, empty: UInt128) {
+    writeEmptyBlock(.restarting, ifIn: empty)
     if let keeping = record.keeping {
       writeBlock(BlockType.keeping.rawValue) { writer in
         writer.write(keeping.lastTerm)
         writer.write(UInt8(keeping.isEntitled ? 1 : 0))
       }
     }
-    writeEmptyBlock(.full, of: record)
+    writeEmptyBlock(.full, ifIn: empty)
     let doubts: UInt8 = (record.excusesStall ? 1 : 0) | (record.awaitsHook ? 2 : 0)
     if doubts != 0 { writeBlock(BlockType.doubts.rawValue) { $0.write(doubts) } }
     if record.dampedSeconds > 0 { writeBlock(BlockType.damped.rawValue) { $0.write(record.dampedSeconds) } }
@@ -226,7 +227,7 @@ extension ByteReader {
       return record.role != nil
     case .recheck, .rechecked, .keeping, .damped, .doubts: return readHealth(type, into: &record)
     case .resumes, .lasting, .servesOn, .reception, .hookless: return readIncumbency(type, into: &record)
-    // What is left is an empty block, or one that belongs outside a group and is skipped.
+    // The other blocks are empty, or belong outside a group and are skipped. `BlockTests` finds a forgotten type.
     default: record.emptyBlocks |= type.bit
     }
     return true

@@ -3,13 +3,13 @@
 import Heartbeats
 
 extension ByteWriter {
-  mutating func writeIncumbency(of record: GroupRecord) {
+  mutating func writeIncumbency(of record: GroupRecord, empty: UInt128) {
     if let term = record.resumes { writeBlock(BlockType.resumes.rawValue) { $0.write(term) } }
     if let term = record.lastingSince { writeBlock(BlockType.lasting.rawValue) { $0.write(term) } }
     if let service = record.servesOn {
       writeBlock(BlockType.servesOn.rawValue) { $0.write(UInt8(service.hadTraffic ? 1 : 0)) }
     }
-    writeEmptyBlock(.fenced, of: record)
+    writeEmptyBlock(.fenced, ifIn: empty)
     if let reception = record.reception {
       let flags: UInt8 = (reception.hadTraffic ? 1 : 0) | (reception.isUnreached ? 2 : 0) | (reception.isDeaf ? 4 : 0)
       writeBlock(BlockType.reception.rawValue) { $0.write(contentsOf: [flags, reception.announcements]) }

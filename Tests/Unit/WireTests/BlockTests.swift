@@ -361,6 +361,11 @@ func `doubts about a service share one block`(flags: UInt8) throws {
   #expect(record.encodedSize == bytes.count)
 }
 
+@Test func `the reader of a group skips only the blocks that belong outside it`() {
+  let skipped = BlockType.allCases.filter { (try? read(block(1, plain + block($0.rawValue, [])))) == [plainRecord()] }
+  #expect(Set(skipped) == [.arbiter, .host, .outage, .uncertain, .link, .standing, .replacement])
+}
+
 @Test func `a full service is an empty block`() throws {
   var record = plainRecord()
   record.isFull = true
