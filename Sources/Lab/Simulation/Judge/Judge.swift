@@ -113,8 +113,7 @@ final class Judge {
     let ridesThrough: Bool = history.groups.allSatisfy { $0.printed.settings.rideThrough > .zero }
     let losses: [Incident] = history.incidents.filter { !ridesThrough || $0.fault.times == 1 }
     let faults: Int = Dictionary(grouping: losses, by: \.host).values.map(\.count).max() ?? 0
-    let longest: Duration = .seconds(300)
-    return hasPast ? longest : faults < 2 ? .zero : Duration.seconds(5).doubled(faults - 2, atMost: longest)
+    return hasPast ? Damping.longest : faults < 2 ? .zero : Damping.first.doubled(faults - 2, atMost: Damping.longest)
   }
 
   private func report(_ found: Finding, of group: GroupHistory, _ history: History, _ world: World) {
