@@ -150,8 +150,11 @@ package struct Plan: Hashable, Sendable {
     priorities[host] ?? (hasWitness && host == nodes - 1 ? 0 : 200 - 30 * host)
   }
 
+  /// Orders the hosts: the priority decides, and the higher address breaks a tie.
+  func rank(of host: Int) -> (priority: Int, index: Int) { (priority(of: host), host) }
+
   /// The host of the highest rank.
-  var best: Int { (0..<nodes).max { (priority(of: $0), $0) < (priority(of: $1), $1) } ?? 0 }
+  var best: Int { (0..<nodes).max { rank(of: $0) < rank(of: $1) } ?? 0 }
 
   /// The hosts that can become master.
   var members: [Int] { (0..<nodes).filter { priority(of: $0) > 0 } }

@@ -144,7 +144,7 @@ extension GroupHistory {
   /// The host that should serve at a moment by the priorities; nil where they do not decide.
   func preferred(at moment: Moment, _ plan: Plan) -> Int? {
     guard plan.preempt else { return nil }
-    return moment.candidates.filter(moment.isFit).max { (plan.priority(of: $0), $0) < (plan.priority(of: $1), $1) }
+    return moment.candidates.filter(moment.isFit).max { plan.rank(of: $0) < plan.rank(of: $1) }
   }
 
   /// When the agent started that had a failback coming at the beginning; nil if none had.

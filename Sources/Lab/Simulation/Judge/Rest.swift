@@ -57,7 +57,7 @@ struct Rest {
   /// Each failback leads to a higher priority, so only a few can come in a row.
   private func failbacks(of group: GroupHistory) -> [Int64] {
     let plan: Plan = world.plan
-    return group.moves.filter { (plan.priority(of: $0.to), $0.to) > (plan.priority(of: $0.from), $0.from) }.map(\.time)
+    return group.moves.filter { plan.rank(of: $0.to) > plan.rank(of: $0.from) }.map(\.time)
   }
 
   private func lateFailback(dueAt due: Int64) -> Finding? {

@@ -60,7 +60,7 @@ struct Truthfulness {
     case .handedOverBy(_, .hiccup, _): return wasAway(Plan.names[host])
     case .handedOverBy(let node, .preempted, _):
       guard let giver = Plan.names.firstIndex(of: node) else { return false }
-      return (world.plan.priority(of: host), host) > (world.plan.priority(of: giver), giver)
+      return world.plan.rank(of: host) > world.plan.rank(of: giver)
     // These blame nobody.
     default: return true
     }

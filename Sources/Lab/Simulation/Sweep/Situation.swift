@@ -42,7 +42,7 @@ package enum Situation: String, Hashable, Sendable, CaseIterable {
 
   /// The commands that bring this about in a steady cluster; nil if none do.
   func change(in plan: Plan, rest: Duration) -> [Command]? {
-    let members: [Int] = plan.members.sorted { (plan.priority(of: $0), $0) > (plan.priority(of: $1), $1) }
+    let members: [Int] = plan.members.sorted { plan.rank(of: $0) > plan.rank(of: $1) }
     guard members.count > 1, let last = members.last else { return nil }
     let fail: (Int) -> Command = { .probe($0, group: 0, name: "http", .erring, by: nil) }
     let move: [Command] = plan.followsPrimary ? Self.switchover(to: last) : [.handover(members[0], group: 0, to: last)]
