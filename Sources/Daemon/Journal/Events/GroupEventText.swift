@@ -52,7 +52,7 @@ extension GroupEvent {
     }
   }
 
-  /// What happened, as it follows the group's name in a message.
+  /// Returns the text that follows the group's name in a message.
   func sentence(in group: String) -> String {
     switch self {
     case .transition(.initial, _, _, .ineligible(.notParticipating)):

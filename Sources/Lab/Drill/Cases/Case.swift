@@ -22,7 +22,7 @@ struct Case {
     case run((Cluster<ClusterPlan>) throws(DrillError) -> Void)
   }
 
-  /// Who must answer for the VIP after the last step.
+  /// Names the host that must answer for the VIP after the last step.
   enum End {
     case onAlpha, onBeta, onOneHost
     /// alpha, without any change of master in between.

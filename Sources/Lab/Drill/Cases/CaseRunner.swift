@@ -4,7 +4,7 @@ import Base
 import Testbed
 
 struct CaseRunner {
-  /// What all runs of a case amount to.
+  /// Sums up all runs of a case.
   struct Outcome {
     let medianOutage: Duration
     let finding: Finding

@@ -5,7 +5,7 @@ import Testbed
 struct Contender {
   let agent: any FailoverAgent
   let plan: ClusterPlan
-  /// What precedes a case's summary in the report, if anything.
+  /// The report prints this before a case's summary.
   var title: String?
   var features: Set<Case.Feature> = []
   /// Whether the budgets apply. Otherwise it is there for comparison.

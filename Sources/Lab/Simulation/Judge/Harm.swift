@@ -4,7 +4,7 @@
 import Base
 import Settings
 
-/// What several faults may do without breaking a promise. The raw value is its row in the manual's table.
+/// Several faults may do these harms without breaking a promise. The raw value is the row in the manual's table.
 package enum Harm: String, Hashable, Sendable, CaseIterable {
   case extraMove = "An extra move"
   case resetConnection = "A reset connection"

@@ -1,4 +1,4 @@
-// What a hook, an `exec` probe or a provider prints may hold a password. Baton quotes it only after `exited with status N:`,
+// The output of a hook, an `exec` probe or a provider may hold a password. Baton quotes it only after `exited with status N:`,
 // and that phrase is copied into reasons, causes and events. So output is found by the phrase, whatever field it is in.
 
 /// Takes programs' output out of texts, and keeps their exit status.

@@ -24,7 +24,7 @@ package struct StatusReport: Codable, Hashable, Sendable {
   package var realtime: Bool
   /// Whether the node is in maintenance.
   package var maintenance: MaintenanceReport
-  /// What keeps this node from answering when it should not.
+  /// The lease keeps this node from answering when it should not.
   package var lease: LeaseReport
   /// Every node of the cluster, this one included, in the order of the configuration.
   package var nodes: [NodeReport]
@@ -164,7 +164,7 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var clockDriftPartsPerMillion: Double?
   /// The paths to it; none for the reporting node.
   package var paths: [PathReport]
-  /// What the reporting node's configuration makes of it.
+  /// The role comes from the reporting node's configuration.
   package var role: Role = .node
   /// Whether it hears the reporting node; nil for that itself, and while nothing of it arrives.
   @Nullable package var hearsUs: Bool? = nil
