@@ -24,11 +24,22 @@ package protocol ConnectionHost: AnyObject {
   func send(_ message: ListMessage, to peer: ListPeer, path: Int?)
 }
 
+extension ConnectionHost {
+  /// Whether another host has an established connection to one of these VIPs now. A local connection may be a probe's.
+  /// Returns nil if that is unknown, as for a group without VIPs.
+  package func hasClients(on vips: Set<IPAddress>) -> Bool? {
+    guard !vips.isEmpty, let found = connections(of: vips, .established) else { return nil }
+    return Set(found.lazy.map { $0.flow.remote($0.address.family) }).contains { !has($0) }
+  }
+}
+
 /// What a listing is for. The last two first wait for the address changes and announcements that are under way.
 package enum ListingScope: Sendable {
   /// The routine list: the service's sockets, and NAT entries.
   case served
-  /// During a drain: the same as of this moment, with the handshakes that are under way.
+  /// After a probe's failure: the same as of this moment, without the connections that either end has closed.
+  case established
+  /// During a drain: the routine list as of this moment, with the handshakes that are under way.
   case draining
   /// After a takeover: the sockets of both ends.
   case sockets

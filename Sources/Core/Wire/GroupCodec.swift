@@ -86,6 +86,7 @@ extension ByteWriter {
       }
     }
     writeEmptyBlock(.full, ifIn: empty)
+    writeEmptyBlock(.noEvidence, ifIn: empty)
     let doubts: UInt8 = (record.excusesStall ? 1 : 0) | (record.awaitsHook ? 2 : 0)
     if doubts != 0 { writeBlock(BlockType.doubts.rawValue) { $0.write(doubts) } }
     if record.dampedSeconds > 0 { writeBlock(BlockType.damped.rawValue) { $0.write(record.dampedSeconds) } }

@@ -114,6 +114,8 @@ struct Stage {
         work.append(.forwardingChanged(group: group, operation: operation, failure: nil))
       case .countConnections(let group, let operation, _):
         work.append(.connectionsCounted(group: group, operation: operation, count: 1))
+      case .findClients(let group, let operation, _):
+        work.append(.clientsFound(group: group, operation: operation, operation.isMultiple(of: 2)))
       default: break
       }
     }

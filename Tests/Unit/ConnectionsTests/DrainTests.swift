@@ -37,6 +37,14 @@ struct DrainTests {
     #expect(beta.tickles.isEmpty && alpha.aborted.isEmpty)
   }
 
+  @Test func `only a connection from another host is a client`() {
+    alpha.hasAddress = false
+    #expect(alpha.hasClients(on: [vip]) == true)
+    #expect(alpha.hasClients(on: []) == nil)
+    alpha.hasAddress = true
+    #expect(alpha.hasClients(on: [vip]) == false)
+  }
+
   @Test func `what is left at the deadline is reset on both sides`() {
     drain(alpha, to: beta)
     alpha.kernel.removeAll { flows(0..<1).contains($0.flow) }

@@ -199,6 +199,79 @@ extension SmallCluster {
     #expect(cluster.masters == [0])
   }
 
+  /// The first master has failed, and the second is healthy so far.
+  private func suspectingPair(connections: Int?) throws -> SmallCluster {
+    var cluster = try pair()
+    for host in [0, 1] { cluster[host].connections = connections }
+    cluster.overload(0)
+    try #require(cluster.masters == [1])
+    return cluster
+  }
+
+  @Test func `without clients or a hook no move waits, and no node counts a pattern`() throws {
+    var cluster = try suspectingPair(connections: 0)
+    for master in [1, 0, 1] {
+      cluster.overload(master)
+      #expect(cluster.masters == [1 - master])
+      #expect([0, 1].allSatisfy { cluster.status(of: $0)?.patterns.isEmpty == true })
+    }
+  }
+
+  @Test(arguments: [HookProgress.succeeded, .failed], [false, true])
+  func `a hook is evidence only if it has run for this master`(end: HookProgress, isEarlier: Bool) throws {
+    var cluster = try pair()
+    cluster[1].connections = 0
+    func runHook() {
+      for progress in [.began, end] { cluster.tell(1, .hookProgress(group: SmallCluster.group, progress)) }
+      cluster.run(for: .seconds(4))
+    }
+    if isEarlier { runHook() }
+    cluster.overload(0)
+    if !isEarlier { runHook() }
+    cluster.overload(1)
+    #expect(cluster.masters == [isEarlier ? 0 : 1])
+    #expect(cluster.status(of: 0)?.patterns.count == (isEarlier ? 0 : 1))
+  }
+
+  @Test func `the wait ends with the last connection`() throws {
+    var cluster = try waitingPair()
+    cluster.run(for: .seconds(3))
+    try #require(cluster.masters == [1])
+    cluster[1].connections = 0
+    cluster.run(for: .milliseconds(1200))
+    #expect(cluster.masters == [0])
+  }
+
+  @Test func `an earlier overload delays no move for a failure without clients`() throws {
+    var cluster = try waitingPair()
+    cluster.probe("http", on: 1, .passed(.zero))
+    cluster.run(for: .seconds(60))
+    cluster[1].connections = 0
+    cluster.overload(1)
+    #expect(cluster.masters == [0])
+  }
+
+  @Test(arguments: [false, true])
+  func `a kernel that cannot tell or does not answer rules out no overload`(answers: Bool) throws {
+    var cluster = try suspectingPair(connections: nil)
+    cluster[1].answersSearches = answers
+    cluster.overload(1)
+    cluster.run(for: .seconds(8))
+    #expect(cluster.masters == [1])
+    cluster.run(for: .seconds(4))
+    #expect(cluster.masters == [0])
+  }
+
+  @Test func `nobody looks for clients at rest, for a first failure or for a crash`() throws {
+    var cluster = try suspectingPair(connections: 5)
+    cluster.run(for: .seconds(5))
+    cluster.probe("http", on: 1, .refused)
+    cluster.probe("http", on: 0, .passed(.zero))
+    cluster.run(for: .milliseconds(100))
+    #expect(cluster.masters == [0])
+    #expect(cluster[0].searches + cluster[1].searches == 0)
+  }
+
   // MARK: Shared failures
 
   @Test(arguments: [ProbeSpecification.Consequence.ineligible, .weight(80)])

@@ -353,11 +353,9 @@ func `a role reads back, and has the size that is planned for it`(history: RoleE
 @Test(arguments: [1, 2, 3] as [UInt8])
 func `doubts about a service share one block`(flags: UInt8) throws {
   var record = plainRecord()
-  record.excusesStall = flags & 1 != 0
-  record.awaitsHook = flags & 2 != 0
+  (record.excusesStall, record.awaitsHook) = (flags & 1 != 0, flags & 2 != 0)
   let bytes: [UInt8] = block(1, plain + block(68, [flags]))
-  #expect(try blocks(of: [record]) == bytes)
-  #expect(try read(bytes) == [record])
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
   #expect(record.encodedSize == bytes.count)
 }
 
@@ -366,12 +364,11 @@ func `doubts about a service share one block`(flags: UInt8) throws {
   #expect(Set(skipped) == [.arbiter, .host, .outage, .uncertain, .link, .standing, .replacement])
 }
 
-@Test func `a full service is an empty block`() throws {
+@Test(arguments: [59, 72] as [UInt8]) func `fullness and a lack of evidence are empty blocks`(type: UInt8) throws {
   var record = plainRecord()
-  record.isFull = true
-  let bytes: [UInt8] = block(1, plain + block(59, []))
-  #expect(try blocks(of: [record]) == bytes)
-  #expect(try read(bytes) == [record])
+  (record.isFull, record.lacksEvidence) = (type == 59, type == 72)
+  let bytes: [UInt8] = block(1, plain + block(type, []))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
   #expect(record.encodedSize == bytes.count)
 }
 

@@ -229,7 +229,7 @@ extension Group {
         probes.following.noteMaster(pass.context.ids[master], isNew: publicState != .initial, at: pass.now)
       }
     }
-    probes.compare(in: id, settings, peers, &pass)
+    probes.compare(in: id, masterSince: isMaster ? since : nil, settings, peers, &pass)
   }
 
   private mutating func reviewBGPSessions(_ pass: inout Pass) {

@@ -165,6 +165,7 @@ extension Group {
       stay(though: ineligibility, &pass)
       return .settled
     }
+    if ineligibility.isOfProbe, !probes.undecided(pass.context).isEmpty { return .settled }
     // If no other node could take over, the master keeps the group until the probe has failed `fall` times.
     if ineligibility.isOfProbe, awaitsFall, !peers.hasEligibleNode(pass.context) { return .settled }
     release(next: .fault(ineligibility), &pass)
@@ -221,17 +222,19 @@ extension Group {
     return probes.recheck.prepareMove(of: id, for: occasion, to: successor, health, peers, &pass)
   }
 
-  /// Returns `.pending` while the only reasons for a move are failures that follow the VIP.
+  /// Returns `.pending` while the only reasons for a move are failures that follow the VIP, or may turn out to.
   /// Docs/Design/Election.md#a-failure-that-follows-the-vip
   private mutating func waitForFollowingFailure(_ occasion: Recheck.Occasion, before successor: Int, _ pass: inout Pass)
     -> Wait
   {
     let postponed: [String: Instant] = probes.postponed(pass.context)
-    guard !postponed.isEmpty else { return .over }
-    let rest: GroupHealth = probes.ownHealth.leavingOut(postponed.keys)
+    let waiting: [String] = probes.undecided(pass.context) + postponed.keys
+    guard !waiting.isEmpty else { return .over }
+    let rest: GroupHealth = probes.ownHealth.leavingOut(waiting)
     let base: Int = settings.priorities[pass.here] ?? 0
     let isWorse: Bool = base - rest.effectivePriority(base: base) > peers[successor].record?.lostPoints ?? 0
     guard rest.isEligible, occasion == .failure || !isWorse else { return .over }
+    guard !postponed.isEmpty else { return .pending }
     probes.recheck.hasWaited = true
     return pass.wait(for: .recheck, until: postponed.values.min())
   }

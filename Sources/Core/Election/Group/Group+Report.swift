@@ -55,6 +55,7 @@ extension Group {
     record.isFenced = isMaster && !needsLease && context.isGated
     record.failedHooks = HookSet().with(staleProbe: !probes.stale.isEmpty)
     record.isFull = !probes.full.isEmpty || !primary.fullProbes.isEmpty
+    record.lacksEvidence = settings.comparesVerdicts && probes.lacksEvidence
     record.isRestarting = probes.reprieves.isActive
     record.excusesStall = probes.health.excusesStall
     record.awaitsHook = isMaster && context.hooks.isRunning && !settings.hooks.isEmpty && !probes.health.testsService

@@ -250,6 +250,8 @@ package struct Node: Hashable, Codable, Sendable {
       update(id, &turn) { $0.forwardingChanged(operation: nil, failure: cause, &$1) }
     case .connectionsCounted(let id, let operation, let count):
       update(id, &turn) { group, pass in group.delivery.counted(count, operation: operation, at: pass.now) }
+    case .clientsFound(let id, let operation, let found):
+      update(id, &turn) { $0.probes.following.evidence.hear(hasClients: found, operation: operation, at: $1.now) }
     }
   }
 

@@ -83,6 +83,8 @@ package enum BlockType: UInt8, CaseIterable, Sendable {
   case sessions = 55
   /// The sender's service is full.
   case full = 59
+  /// The sender has no evidence that its failure follows the VIP.
+  case noEvidence = 72
   /// Why the sender's service may be down although no probe has that verdict.
   case doubts = 68
   /// Whether frames reach the sender, which is master.

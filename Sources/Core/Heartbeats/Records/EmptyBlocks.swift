@@ -13,6 +13,7 @@ extension GroupRecord {
     visit(.awaitsCloud, \.awaitsCloud)
     visit(.restarting, \.isRestarting)
     visit(.full, \.isFull)
+    visit(.noEvidence, \.lacksEvidence)
     visit(.fenced, \.isFenced)
   }
 

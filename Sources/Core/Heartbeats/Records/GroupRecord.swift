@@ -109,6 +109,8 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var isRestarting: Bool = false
   /// Whether the sender's service is full. Only the status uses it.
   package var isFull: Bool = false
+  /// Whether a probe fails on the sender, which knows of no clients or hook that would make the failure follow the VIP.
+  package var lacksEvidence: Bool = false
   /// Whether a stall has delayed the verdict of a probe that has not passed since. Only the status uses it.
   package var excusesStall: Bool = false
   /// Whether a hook runs on this master of a group in which no probe tests the service. Only the status uses it.

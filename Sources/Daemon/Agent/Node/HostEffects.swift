@@ -93,6 +93,7 @@ final class HostEffects {
       drains.begin(addresses, (group, operation), for: driver)
     case .countConnections(let group, let operation, let addresses):
       drains.count(addresses, (group, operation), for: driver)
+    case .findClients(let group, let operation, let vips): findClients(on: vips, of: group, operation, for: driver)
     case .answerTransitProbes(let addresses, let delay): drains.answerTransitProbes(for: addresses, after: delay)
     case .forward(let group, let operation, let forwarding):
       drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
@@ -142,6 +143,12 @@ final class HostEffects {
     refusals.hold(addresses, for: time)
     // The gate closes next, and would drop the SYNs that arrive before the refusal is in force.
     if time != nil { refusals.awaitFilter(interval: driver.settings.interval) }
+  }
+
+  private func findClients(on vips: [VirtualAddress], of group: WireID, _ operation: UInt64, for driver: NodeDriver) {
+    connections.findClients(on: Set(vips.map(\.address))) { [bound = driver.bound] found in
+      bound.execute { $0.handle(.clientsFound(group: group, operation: operation, found)) }
+    }
   }
 
   private func countFrames(on interfaces: Set<String>, andAnywhere: Bool, for driver: NodeDriver) {

@@ -45,6 +45,15 @@ extension World {
     answer(.connectionsCounted(group: group, operation: operation, count: count), host)
   }
 
+  /// A load comes from clients, and a service that has ended has closed its connections.
+  func findClients(on addresses: [VirtualAddress], of group: WireID, _ operation: UInt64, _ host: Int) {
+    guard let index = hosts[host].agent?.node.index(of: group) else { return }
+    let isConnected: Bool = connections(of: host, to: addresses).contains { !$0.isBroken }
+    let found: Bool =
+      hosts[host].service(of: index, at: now) != .ill && (isConnected || index == 0 && load(on: host) != .normal)
+    answer(.clientsFound(group: group, operation: operation, found), host)
+  }
+
   func setDrainFault(_ fault: Command.DrainFault, _ host: Int) {
     hosts[host].forwarder.fault = fault
     guard fault == .overflow else { return }

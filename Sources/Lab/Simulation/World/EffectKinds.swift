@@ -11,7 +11,7 @@ extension Command.EffectKind {
       case .renewLease: .renew
       case .openGate: .open
       case .closeGate, .drainGate, .stopForwarding, .withdrawRoutes: .close
-      case .refreshAddresses, .countConnections, .probeAfresh: .refresh
+      case .refreshAddresses, .countConnections, .findClients, .probeAfresh: .refresh
       case .obituary: .obituary
       case .addAddresses, .forward: .add
       case .removeAddresses, .drainAddresses: .remove

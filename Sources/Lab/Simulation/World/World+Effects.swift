@@ -101,8 +101,8 @@ extension World {
     case .addAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .add)
     case .removeAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .remove)
     case .drainAddresses(let group, let operation, let addresses): ask(host, group, operation, addresses, .drain)
-    case .countConnections(let group, let operation, let addresses):
-      countConnections(to: addresses, of: group, operation, host)
+    case .countConnections(let group, let operation, let vips): countConnections(to: vips, of: group, operation, host)
+    case .findClients(let group, let operation, let addresses): findClients(on: addresses, of: group, operation, host)
     case .forward(let group, let operation, let forwarding): forward(forwarding, of: group, operation, host)
     case .stopForwarding(let group): stopForwarding(group, host)
     // `HiccupCheck` follows the first two, and no client connects while there is no master.

@@ -16,6 +16,8 @@ package struct Translation: Hashable, Sendable {
   package let connection: LocalConnection
   /// The DNAT target.
   package let target: IPAddress
+  /// Whether the handshake is complete, and neither end has closed the connection.
+  package let isEstablished: Bool
 
   /// Reads an `IPCTNL_MSG_CT_NEW` message; nil for any other connection, and for one that is not established.
   ///
@@ -35,6 +37,7 @@ package struct Translation: Hashable, Sendable {
     let flow = Flow(remote: client, remotePort: UInt16(bigEndian: clientPort), port: UInt16(bigEndian: port))
     connection = LocalConnection(virtual, flow, kind: .translation, identity: UInt64(entry.number(CTA.id) ?? 0))
     self.target = target
+    isEstablished = state == Self.openStates.lowerBound
   }
 
   /// ESTABLISHED, FIN_WAIT and CLOSE_WAIT of `enum tcp_conntrack`.

@@ -22,6 +22,8 @@ package struct SocketTable: ~Copyable {
   /// Bits of ESTABLISHED, SYN_SENT, FIN_WAIT1, FIN_WAIT2, CLOSE_WAIT, LAST_ACK and CLOSING. SYN_RECV is left out, because a flood
   /// with forged senders would fill the list.
   private static let states: UInt32 = [1, 2, 4, 5, 8, 9, 11].reduce(0) { $0 | 1 << $1 }
+  /// The bit of ESTABLISHED.
+  private static let established: UInt32 = 1 << 1
   /// The bit of SYN_RECV.
   private static let handshakes: UInt32 = 1 << 3
   /// `idiag_timer` of what remains of a closed socket.
@@ -41,14 +43,19 @@ package struct SocketTable: ~Copyable {
   }
 
   /// The sockets whose own address is one of these, and if asked for, those whose peer is.
-  package mutating func connections(of addresses: Set<IPAddress>, withClients: Bool, withHandshakes: Bool = false)
+  package mutating func connections(
+    of addresses: Set<IPAddress>,
+    withClients: Bool,
+    withHandshakes: Bool = false,
+    isEstablishedOnly: Bool = false
+  )
     throws(SystemError)
     -> [LocalConnection]
   {
     let filter: [UInt8] = addresses.count <= Self.mostFiltered ? Self.filter(addresses, withClients: withClients) : []
     var found: [LocalConnection] = []
     var request = inet_diag_req()
-    request.idiag_states = Self.states | (withHandshakes ? Self.handshakes : 0)
+    request.idiag_states = isEstablishedOnly ? Self.established : Self.states | (withHandshakes ? Self.handshakes : 0)
     do throws(Errno) {
       // This older request finds both families in one walk of the table. SOCK_DIAG_BY_FAMILY would take two even for
       // an IPv4 address, since the clients of a dual-stack listener have IPv6 sockets.

@@ -14,6 +14,9 @@ struct SmallCluster {
     var node: Node
     var effects: [Effect] = []
     var connections: Int? = 5
+    /// How often the node has looked for clients.
+    var searches = 0
+    var answersSearches = true
     var forwardingFailure: String?
     var answersForwarding: Bool = true
     var isDown: Bool = false
@@ -178,6 +181,10 @@ struct SmallCluster {
       inputs.append((host, .addressesChanged(group: group, operation: operation, failure: nil)))
     case .countConnections(let group, let operation, _):
       inputs.append((host, .connectionsCounted(group: group, operation: operation, count: hosts[host].connections)))
+    case .findClients(let group, let operation, _):
+      hosts[host].searches += 1
+      guard hosts[host].answersSearches else { return }
+      inputs.append((host, .clientsFound(group: group, operation: operation, hosts[host].connections.map { $0 > 0 })))
     case .forward(let group, let operation, _) where hosts[host].answersForwarding:
       let failure: String? = hosts[host].forwardingFailure
       inputs.append((host, .forwardingChanged(group: group, operation: operation, failure: failure)))

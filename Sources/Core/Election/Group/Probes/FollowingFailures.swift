@@ -13,6 +13,8 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     let since: Instant?
     /// The probes that failed soon after it began.
     var failed: Set<String> = []
+    /// Those of them for which the node has had evidence of clients or a hook.
+    var explained: Set<String> = []
     var isOver = false
   }
 
@@ -31,6 +33,7 @@ struct FollowingFailures: Hashable, Codable, Sendable {
   private var current: Tenure?
   private var previous: Tenure?
   private var rows: [String: Row] = [:]
+  var evidence = FailureEvidence()
 
   private static let soon: Duration = .seconds(30)
   static let memory: Duration = .seconds(300)
@@ -39,6 +42,14 @@ struct FollowingFailures: Hashable, Codable, Sendable {
 
   /// Whether the last master failed soon after its takeover. A failure of this master may then form a pattern.
   var isSuspected: Bool { previous?.failed.isEmpty == false }
+
+  /// Whether this master's move for a failing probe would wait, given evidence.
+  func mayDelay(_ name: String, servesClients: Bool, at now: Instant) -> Bool {
+    isSoon(now) && previous?.failed.contains(name) == true
+      || waitEnds(for: name, servesClients: servesClients).map { now < $0 } == true
+  }
+
+  private func isSoon(_ now: Instant) -> Bool { current?.since.map { now - $0 <= Self.soon } ?? false }
 
   var patterns: [FailurePattern] {
     rows.sorted { $0.key < $1.key }.map { FailurePattern(probe: $0, masters: $1.masters, clearsAt: $1.clearsAt) }
@@ -66,24 +77,26 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     -> [FailurePattern]
   {
     guard let master = current?.node else { return [] }
-    let isSoon: Bool = current?.since.map { pass.now - $0 <= Self.soon } ?? false
+    let isHere: Bool = master == pass.context.ids[pass.here]
+    let hasEvidence: Bool = isHere ? evidence.isFound : !table.lackingEvidence.contains(master)
     var grown: Set<String> = []
     for (index, probe) in health.probes.enumerated() where probe.specification.canFollowVIP {
       let name: String = probe.specification.name
-      // A probe counts as passing here if only its hold-down delays that verdict.
-      let hasRisen: Bool = master == pass.context.ids[pass.here] && probe.judgement.streak >= probe.judgement.rise
+      let hasRisen: Bool = isHere && probe.judgement.hasRisen
       let isFailing: Bool = table.state(of: index, on: master) == .failing && !shared.contains(name)
       // Load does not make a service stop listening, so without hooks a refusal is a plain crash.
-      if isFailing, isSoon, hasHooks || table.verdict(of: index, on: master) != .refused {
+      if isFailing, isSoon(pass.now), hasHooks || table.verdict(of: index, on: master) != .refused {
         current?.failed.insert(name)
+        if hasEvidence { current?.explained.insert(name) }
       }
-      if current?.failed.contains(name) == true, let former = previous?.node,
+      // The former master needs no evidence, because its move did not wait for any.
+      if current?.explained.contains(name) == true, let former = previous?.node,
         former == master || table.state(of: index, on: former) == .passing, previous?.failed.remove(name) != nil
       {
         rows[name] = Row(masters: (rows[name]?.masters ?? 1) + 1, isFailing: isFailing, since: pass.now)
         grown.insert(name)
       }
-      note(isFailing: isFailing && !hasRisen, servesClients: full.contains(name), name, at: pass.now)
+      note(isFailing: isFailing && hasEvidence && !hasRisen, servesClients: full.contains(name), name, at: pass.now)
     }
     for (name, row) in rows {
       let isConfigured: Bool = health.index(of: name).map { health.probes[$0].specification.canFollowVIP } ?? false
@@ -108,6 +121,11 @@ struct FollowingFailures: Hashable, Codable, Sendable {
   static func wait(after masters: Int, servesClients: Bool) -> Duration {
     Duration.seconds(10).doubled(masters - 2, atMost: .seconds(servesClients ? 300 : 30))
   }
+}
+
+extension RiseFall {
+  /// Whether a failing probe passes again, and only its hold-down delays that verdict.
+  var hasRisen: Bool { streak >= rise }
 }
 
 extension ProbeSpecification {

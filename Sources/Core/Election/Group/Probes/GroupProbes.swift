@@ -48,6 +48,11 @@ struct GroupProbes: Hashable, Codable, Sendable {
   /// Whether a failure follows the VIP, or may turn out to when a hook's grace period ends.
   var holdsFailback: Bool { following.isActive || following.isSuspected && reprieves.isActive }
 
+  /// Whether a probe fails here, without evidence that the failure follows the VIP.
+  var lacksEvidence: Bool { isFailing && !following.evidence.isFound }
+
+  private var isFailing: Bool { health.probes.contains { $0.judgement.state == .failing } }
+
   /// Whether the named probe has failed, but the failure does not count yet because its `debounce` time is running.
   func isDebouncing(_ name: String) -> Bool {
     health.index(of: name).map { health.probes[$0].judgement.debounceEnds != nil } ?? false
@@ -69,11 +74,27 @@ struct GroupProbes: Hashable, Codable, Sendable {
   }
 
   /// Compares the members' verdicts, to find the failures that they share and those that follow the VIP.
-  mutating func compare(in group: WireID, _ settings: GroupSettings, _ peers: PeerTable, _ pass: inout Pass) {
+  ///
+  /// - Parameter masterSince: Nil unless this node is master.
+  mutating func compare(
+    in group: WireID,
+    masterSince: Instant?,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ pass: inout Pass
+  ) {
     let former: [String] = shared.names
     if settings.comparesVerdicts, settings.priorities[pass.here] != nil {
       let table = VerdictTable(health, settings, peers, pass.context)
       shared.review(settings.probes, table, at: pass.now)
+      let isWanted: Bool = !suspects(pass.context).isEmpty
+      following.evidence.review(
+        masterSince: isFailing ? masterSince : nil,
+        isWanted: isWanted,
+        of: group,
+        settings,
+        &pass
+      )
       // Another group's hook may restart the same service.
       let hasHooks: Bool = !settings.hooks.isEmpty || pass.context.hooks.lastSuccess != nil
       for pattern in following.review(health, shared: shared.names, hasHooks: hasHooks, full, table, &pass) {
@@ -93,14 +114,29 @@ struct GroupProbes: Hashable, Codable, Sendable {
 
   /// The failing probes for which this master's move waits, because their failure follows the VIP, and until when.
   func postponed(_ context: Context) -> [String: Instant] {
-    guard following.isActive, !context.isLeaving, !context.isInMaintenance else { return [:] }
-    return ownHealth.probes.reduce(into: [:]) { ends, probe in
+    guard following.evidence.isFound else { return [:] }
+    return delayable(context).reduce(into: [:]) { ends, probe in
       let name: String = probe.specification.name
-      guard probe.judgement.state == .failing, !probe.judgement.hasCrashed(context.hooks),
-        let end = following.waitEnds(for: name, servesClients: full.contains(name)), context.now < end
-      else { return }
-      ends[name] = end
+      ends[name] = following.waitEnds(for: name, servesClients: full.contains(name)).flatMap {
+        context.now < $0 ? $0 : nil
+      }
     }
+  }
+
+  /// The failing probes for which this master's move waits until it knows whether the VIPs have clients.
+  func undecided(_ context: Context) -> [String] { following.evidence.isPending ? suspects(context) : [] }
+
+  /// The failing probes for which evidence would delay this master's move.
+  private func suspects(_ context: Context) -> [String] {
+    delayable(context).filter { !$0.judgement.hasRisen }.map(\.specification.name).filter {
+      following.mayDelay($0, servesClients: full.contains($0), at: context.now)
+    }
+  }
+
+  /// The failing probes for which a move may wait at all. It never waits for a crash.
+  private func delayable(_ context: Context) -> [GroupHealth.Probe] {
+    guard following.isActive || following.isSuspected, !context.isLeaving, !context.isInMaintenance else { return [] }
+    return ownHealth.probes.filter { $0.judgement.state == .failing && !$0.judgement.hasCrashed(context.hooks) }
   }
 
   /// Why the latest failures of some probes do not move the group.

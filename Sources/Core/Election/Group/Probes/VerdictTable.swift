@@ -9,6 +9,8 @@ import Settings
 struct VerdictTable {
   /// Four bits for each probe, from this node and from each peer with two-way contact.
   private var words: [WireID: UInt64]
+  /// The peers that have no evidence that their failure follows the VIP. Release 0.5.0 never reports that.
+  private(set) var lackingEvidence: Set<WireID> = []
 
   init(_ health: GroupHealth, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context) {
     words = [context.ids[context.here]: health.packedVerdicts]
@@ -16,6 +18,7 @@ struct VerdictTable {
       // If the peer has a different list of probes, its verdicts cannot be matched to this node's probes.
       let isReadable: Bool = peers[node].record?.probeList.map { $0 == settings.probeList } ?? true
       words[context.ids[node]] = isReadable ? peers[node].record?.verdicts ?? 0 : 0
+      if peers[node].record?.lacksEvidence == true { lackingEvidence.insert(context.ids[node]) }
     }
   }
 

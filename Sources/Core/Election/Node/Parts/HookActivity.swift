@@ -12,6 +12,7 @@ struct HookActivity: Hashable, Codable, Sendable {
 
   mutating func note(_ progress: HookProgress, of group: WireID, at now: Instant) {
     window.running = max(window.running + (progress == .began ? 1 : -1), 0)
+    if progress != .began { window.lastEnd = now }
     switch progress {
     case .began: break
     case .succeeded:

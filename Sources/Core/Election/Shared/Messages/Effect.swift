@@ -50,6 +50,9 @@ package enum Effect: Hashable, Sendable {
   case drainAddresses(group: WireID, operation: UInt64, [VirtualAddress])
   /// Count this host's connections to these addresses; answered by `Input.connectionsCounted` with the same operation.
   case countConnections(group: WireID, operation: UInt64, [VirtualAddress])
+  /// Find out whether another host has an established TCP connection to one of these addresses; answered by
+  /// `Input.clientsFound` with the same operation.
+  case findClients(group: WireID, operation: UInt64, [VirtualAddress])
   /// Count the frames that these interfaces have received, and perhaps those from any other host; answered
   /// by `Input.framesCounted`.
   case countFrames(interfaces: Set<String>, andAnywhere: Bool)
@@ -133,7 +136,7 @@ extension Effect {
       .removeAddresses, .askForOwners, .pingVIPs, .notifyHook, .runHook, .cancelHook, .journal, .answer, .keepTerm,
       .claimVotes, .keepInterval, .keepMaintenance, .keepVoters, .keepFiles, .left, .drainAddresses, .countConnections,
       .forward, .stopForwarding, .withdrawRoutes, .holdClients, .keepSockets, .probeAfresh, .refuseClients, .keepRole,
-      .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames, .askLinks, .answerTransitProbes:
+      .keepHandoverOnly, .keepOwner, .keepSharedFailures, .countFrames, .askLinks, .answerTransitProbes, .findClients:
       false
     }
   }

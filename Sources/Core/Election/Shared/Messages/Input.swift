@@ -52,6 +52,8 @@ package enum Input: Hashable, Codable, Sendable {
   case forwardingLost(group: WireID, cause: String)
   /// The result of `Effect.countConnections`. The count is nil if the kernel could not provide it.
   case connectionsCounted(group: WireID, operation: UInt64, count: Int?)
+  /// The result of `Effect.findClients`. Nil if the kernel could not tell.
+  case clientsFound(group: WireID, operation: UInt64, Bool?)
   /// A hook that the group waited for has ended or timed out. `refusal` says why it failed, and is nil on success.
   case hookFinished(group: WireID, operation: UInt64, refusal: String?)
   /// The process of a `master` or `before-promote` hook has exited. This is reported even for a cancelled hook.

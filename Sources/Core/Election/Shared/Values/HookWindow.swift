@@ -16,12 +16,17 @@ struct HookWindow: Hashable, Codable, Sendable {
   /// The latest success of any group's hook. If that group's next hook fails, this falls back to the latest success of
   /// another group, or to nil.
   var lastSuccess: Instant?
+  /// When a hook last ended, with whatever result.
+  var lastEnd: Instant?
 
   /// How long after a hook a probe failure is still attributed to it. A service manager may return before the old
   /// process has gone, or before the new one listens.
   static let aftermath: Duration = .seconds(3)
 
   var isRunning: Bool { running > 0 }
+
+  /// Whether a hook has run since the given time, or just before it, as `before-promote` does.
+  func hasRun(since start: Instant) -> Bool { isRunning || lastEnd.map { start <= $0 + Self.aftermath } == true }
 
   /// Whether a running or recent hook may have caused a probe failure that began at the given time.
   func explains(_ failure: Instant) -> Bool { isRunning || lastSuccess.map { failure <= $0 + Self.aftermath } == true }

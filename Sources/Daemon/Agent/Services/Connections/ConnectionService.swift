@@ -28,6 +28,7 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
 
   private struct Inbox {
     var censuses: [Census] = []
+    var searches: [(vips: Set<IPAddress>, answer: @Sendable (Bool?) -> Void)] = []
     /// The connections that finished during drains, by group.
     var drained: [String: UInt64] = [:]
     var notices: [ConnectionNotice] = []
@@ -81,6 +82,12 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
     post { $0.censuses.append(census) }
   }
 
+  /// Finds out whether these VIPs have clients. The answer comes on the connections' thread, and is nil if unknown.
+  func findClients(on vips: Set<IPAddress>, answer: @escaping @Sendable (Bool?) -> Void) {
+    guard isRunning.load(ordering: .relaxed) else { return answer(nil) }
+    post { $0.searches.append((vips, answer)) }
+  }
+
   /// Queues an unverified datagram of a peer's connection list.
   func receive(_ datagram: UnsafeRawBufferPointer) {
     post { if $0.datagrams.count < Self.mostDatagrams { $0.datagrams.append(Array(datagram)) } }
@@ -130,6 +137,7 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
         shutdown = promise
         tracker.leave(host)
       }
+      for search in news.searches { search.answer(host.hasClients(on: search.vips)) }
       let counts: [Int?] = news.censuses.map { tracker.count($0.addresses, master: $0.master, host) }
       let deadline: Instant? = tracker.advance(host)
       if !tracker.isTickling { host.exemption.remove() }

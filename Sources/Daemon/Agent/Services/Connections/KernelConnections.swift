@@ -72,14 +72,19 @@ final class KernelConnections: ConnectionHost {
     if followsMove { node.awaitKernel(kernel) }
     func listSockets() throws(SystemError) -> [LocalConnection] {
       if sockets == nil { sockets = try SocketTable() }
-      return try sockets?.connections(of: addresses, withClients: followsMove, withHandshakes: scope == .draining) ?? []
+      return try sockets?.connections(
+        of: addresses,
+        withClients: followsMove,
+        withHandshakes: scope == .draining,
+        isEstablishedOnly: scope == .established
+      ) ?? []
     }
     var found: [LocalConnection]
     do throws(SystemError) {
       if scope == .served {
         found = try segments.connections(of: addresses, list: listSockets)
       } else {
-        segments.stop()
+        if scope != .established { segments.stop() }
         found = try listSockets()
       }
     } catch {
@@ -91,6 +96,7 @@ final class KernelConnections: ConnectionHost {
     do throws(SystemError) {
       switch scope {
       case .served: found += try translations.routine(of: addresses)
+      case .established: found += try translations.current(of: addresses, isEstablishedOnly: true)
       case .all, .draining:
         translations.stopWatching()
         found += try translations.current(of: addresses)

@@ -45,10 +45,13 @@ final class LocalTranslations {
   }
 
   /// Reads the NATed connections of these VIPs from the conntrack table, bypassing the cache.
-  func current(of addresses: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
+  func current(of addresses: Set<IPAddress>, isEstablishedOnly: Bool = false) throws(SystemError) -> [LocalConnection] {
     guard Conntrack.isInUse else { return [] }
     var table = try Conntrack()
-    return try local(table.translations(of: addresses), vips: addresses)
+    return try local(
+      table.translations(of: addresses).filter { $0.isEstablished || !isEstablishedOnly },
+      vips: addresses
+    )
   }
 
   /// Unsubscribes from conntrack events until the next call of `routine`, which saves the kernel work.
