@@ -35,7 +35,7 @@ package struct MeasuredOutage: Hashable, Sendable {
     cause = OutageCause(origin, isPlanned: notice.isPlanned, notice.cause)
   }
 
-  /// What the other nodes are told now.
+  /// The notice for the other nodes. It quotes no program, since heartbeats are not encrypted.
   package func notice(at now: Instant) -> OutageNotice {
     var notice = OutageNotice(
       id: id,
@@ -44,7 +44,7 @@ package struct MeasuredOutage: Hashable, Sendable {
       length: length.map { $0.nanoseconds / 1_000 },
       origin: UInt8(Self.origins.firstIndex(of: cause.origin) ?? 0),
       isPlanned: cause.isPlanned,
-      cause: cause.text
+      cause: ProgramOutput.removed(from: cause.text)
     )
     notice.isUncertain = isUncertain
     return notice

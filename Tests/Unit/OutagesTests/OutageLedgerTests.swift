@@ -318,6 +318,17 @@ struct OutageLedgerTests {
     )
   }
 
+  @Test func `a program's output stays in the local journal, and out of the notice`() {
+    let (now, status) = (Instant(nanoseconds: 0), "probe app fails on alpha: exited with status 2")
+    let outage = MeasuredOutage(
+      groups: ["web"],
+      from: now,
+      until: nil,
+      cause: OutageCause(.software, status + ": s3cret")
+    )
+    #expect(outage.notice(at: now).cause == status && outage.cause.text.hasSuffix("s3cret"))
+  }
+
   @Test(arguments: [(9_000, "no node held it", true), (3_000, "no node held it", false), (9_000, "no majority", false)])
   func `a standby adds what a restarted master has missed`(start: Int, cause: String, isAdded: Bool) {
     var stage = Stage()

@@ -30,12 +30,14 @@ package struct DrainRecord: Hashable, Codable, Sendable {
 
 /// Why a planned move breaks connections despite `drain`, in the form that a heartbeat carries.
 package struct DrainCause: Hashable, Codable, Sendable {
-  /// The cause as printable ASCII, of at most `longest` bytes.
+  /// The cause as printable ASCII, of at most `longest` bytes, without any program's output.
   package let text: String
 
   package static let longest: Int = 180
 
-  package init(_ text: String) { self.text = OutageNotice.sendable(text, upTo: Self.longest) }
+  package init(_ text: String) {
+    self.text = OutageNotice.sendable(ProgramOutput.removed(from: text), upTo: Self.longest)
+  }
 }
 
 /// The connections that a former master has reset, at the end of a drain or in place of one.

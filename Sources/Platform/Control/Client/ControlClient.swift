@@ -1,6 +1,8 @@
 // The client of the control socket. It opens a connection for each request, and its errors tell the user what to do. It
 // blocks, so it must not be used on an event loop.
 
+import Base
+
 package struct ControlClient: Sendable {
   private let expectedPath: String
   /// The socket's path. It is looked up each time, because a witness may start after its client.
