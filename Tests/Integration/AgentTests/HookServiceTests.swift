@@ -139,17 +139,35 @@ struct HookServiceTests {
     #expect(noted.allSatisfy { $0.kind == "hook" && $0.fields["result"] == "passed" })
   }
 
-  @Test func `a departing agent ends a hook that hangs, so that fault still runs`() {
+  /// Closes a service after these changes of state, and returns the time that it has announced.
+  private func close(after states: [GroupState], _ hooks: [Hook: HookCommand]) -> Duration? {
     let loop = MultiThreadedEventLoopGroup.singleton.next()
-    let service = HookService(on: loop, patience: .milliseconds(200), note: notes.take)
-    service.configure(DriverStage.settings(hooks: [.master: Self.shell("sleep 30"), .fault: Self.shell("exit 0")]))
-    for state in [GroupState.master, .fault] { service.notify(Self.web, change(to: state)) }
-    let isClosed = Collector<Bool>()
-    service.close { isClosed.take(true) }
+    let service = HookService(on: loop, backlogTime: .milliseconds(50), note: notes.take)
+    service.configure(DriverStage.settings(hooks: hooks))
+    for state in states { service.notify(Self.web, change(to: state)) }
+    let (expected, isClosed) = (Collector<Duration>(), Collector<Bool>())
+    service.close(expect: { expected.take($0) }, completion: { isClosed.take(true) })
     waitUntil("the service is closed") { !isClosed.all.isEmpty }
-    #expect(noted.map { $0.fields["hook"] ?? "" } == ["master", "fault"])
-    #expect(noted.last?.fields["result"] == "passed")
+    return expected.all.first
   }
+
+  private var results: [String] { noted.map { "\($0.fields["hook"] ?? "") \($0.fields["result"] ?? "skipped")" } }
+
+  @Test func `a departing agent lets slow hooks finish, and asks for their time`() throws {
+    let slow: HookCommand = Self.shell("sleep 0.3")
+    let time = try #require(close(after: [.master, .fault], [.master: slow, .fault: slow]))
+    #expect(results == ["master passed", "fault passed"] && time > slow.timeout * 2)
+  }
+
+  @Test func `behind a hook that hangs, a departing agent runs only the last of each state`() {
+    let (hung, quick) = (Self.shell("sleep 30", timeout: .seconds(1)), Self.shell("exit 0"))
+    _ = close(after: [.master, .backup, .fault, .backup, .fault], [.master: hung, .backup: quick, .fault: quick])
+    #expect(
+      results == ["backup skipped", "fault skipped", "master timed out after 1 s", "backup passed", "fault passed"]
+    )
+  }
+
+  @Test func `a departing agent without hooks asks for no time`() { #expect(close(after: [.fault], [:]) == nil) }
 
   @Test func `when changes come faster than hooks run, the oldest are left out`() {
     var queue = HookQueue()

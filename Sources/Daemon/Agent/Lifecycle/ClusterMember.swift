@@ -242,7 +242,7 @@ final class ClusterMember {
 
   /// Hands all groups over and tells the peers that this node is leaving.
   ///
-  /// - Parameter manager: The service manager, which is asked to extend its stop timeout for drains.
+  /// - Parameter manager: The service manager, which is asked to extend its stop timeout for drains and hooks.
   func leave(_ manager: ServiceManager) {
     node.execute {
       $0.driver.handle(.leave)
@@ -254,11 +254,11 @@ final class ClusterMember {
   func leaveNow() { node.execute { $0.driver.handle(.leaveNow) } }
 
   /// Stops all services and flushes their files. Call it after the node has left the cluster.
-  func close() throws {
+  func close(_ manager: ServiceManager) throws {
     node.finishSessions()
     try host?.close()
     node.finishConnections()
-    try services.close()
+    try services.close(manager)
     try server.stop().wait()
   }
 }

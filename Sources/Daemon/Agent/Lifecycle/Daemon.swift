@@ -66,7 +66,7 @@ package final class Daemon {
       let daemon = try Daemon(options, files, logger, manager, guardian)
       try daemon.start(found)
       signals.obey(daemon.obey)
-      for member in daemon.members { try member.close() }
+      for member in daemon.members { try member.close(manager) }
     } catch {
       throw .system("\(error)")
     }

@@ -131,8 +131,13 @@ final class Services: Sendable {
   }
 
   /// Waits for the hooks to end, and for the state file, journal and log to be written.
-  func close() throws {
-    for close in [hooks.close, store.close, journal.close, writer.flush] {
+  ///
+  /// - Parameter manager: The service manager, which is asked for the time that the hooks may take.
+  func close(_ manager: ServiceManager) throws {
+    let closeHooks: (@escaping @Sendable () -> Void) -> Void = { [hooks] completion in
+      hooks.close(expect: { manager.extendTimeout($0 + StopTimeout.margin) }, completion: completion)
+    }
+    for close in [closeHooks, store.close, journal.close, writer.flush] {
       let isClosed = eventLoop.makePromise(of: Void.self)
       close { isClosed.succeed() }
       try isClosed.futureResult.wait()

@@ -1,23 +1,24 @@
-// A unit's `TimeoutStopSec` cannot know the configured drain times, so a stopping agent asks systemd for more time.
+// A unit's `TimeoutStopSec` cannot know the configured drains and hooks, so a stopping agent asks systemd for more time.
 
 import Base
 import NIOCore
 import Settings
 import System
 
-/// Keeps the service manager from killing an agent that drains. Used on the heartbeat loop only.
+/// Keeps the service manager from killing an agent that drains, or waits for a `before-` hook. Used on the heartbeat loop only.
 struct StopTimeout: Sendable {
   let manager: ServiceManager
   let driver: NIOLoopBound<NodeDriver>
 
-  /// The time allowed for a stop without a drain: for the handover, the resets and the hooks.
-  private static let margin: Duration = .seconds(10)
+  /// The time allowed for the rest of a stop: for the handover, the resets and the files.
+  static let margin: Duration = .seconds(10)
 
   /// To be called when the stop has begun.
   func begin() {
-    let longest: Duration? = driver.value.settings.ownGroups.compactMap(\.delivery.drainOrOverlap).max()
-    guard manager.isThere, longest != nil || !driver.value.draining.isEmpty else { return }
-    extend(to: BootClock.now + (longest ?? .zero))
+    let groups: [GroupSettings] = driver.value.settings.ownGroups
+    let longest: Duration = groups.map { $0.hookTimeout + ($0.delivery.drainOrOverlap ?? .zero) }.max() ?? .zero
+    guard manager.isThere, longest > .zero || !driver.value.draining.isEmpty else { return }
+    extend(to: BootClock.now + longest)
   }
 
   private func extend(to deadline: Instant) {

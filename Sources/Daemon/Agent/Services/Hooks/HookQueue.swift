@@ -90,9 +90,24 @@ struct HookQueue {
     return waiting.filter { $0.hook == hook }
   }
 
-  /// Removes all waiting jobs. A running job goes on.
-  mutating func removeAll() {
-    running?.isStale = true
-    waiting.removeAll()
+  /// The newest waiting job of each state hook.
+  private var finalJobs: [Int] {
+    Hook.allCases.filter(\.isOfState).compactMap { hook in waiting.lastIndex { $0.hook == hook } }
+  }
+
+  /// Removes and returns the waiting jobs, except for the newest of each state hook.
+  mutating func removeBacklog() -> [HookJob] {
+    let kept: [Int] = finalJobs.sorted()
+    defer { waiting = kept.map { waiting[$0] } }
+    return waiting.indices.filter { !kept.contains($0) }.map { waiting[$0] }
+  }
+
+  /// How long the queue can take once its backlog is gone, whichever job is running by then.
+  ///
+  /// - Parameter pause: The time from a job's timeout to the start of the next.
+  func longestEnd(pause: Duration) -> Duration {
+    let jobs: [HookJob] = waiting + [running?.job].compactMap(\.self)
+    guard let longest = jobs.map(\.command.timeout).max() else { return .zero }
+    return finalJobs.reduce(longest + pause) { $0 + waiting[$1].command.timeout + pause }
   }
 }

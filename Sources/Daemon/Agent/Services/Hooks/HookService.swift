@@ -30,6 +30,8 @@ final class HookService: Sendable {
     /// How the last run of each hook went.
     var last: [String: [Hook: HookReport.Run]] = [:]
     var whenIdle: (@Sendable () -> Void)?
+    /// Whether a stop has dropped the backlog, after which no hook is tried again.
+    var isOutOfTime: Bool = false
     /// Called with the group whose `master` or `before-promote` has ended.
     var whenEnded: (@Sendable (WireID) -> Void)?
     var whenProgressed: (@Sendable (WireID, HookProgress) -> Void)?
@@ -41,22 +43,21 @@ final class HookService: Sendable {
   private let eventLoop: any EventLoop
   private let state: NIOLoopBoundBox<State>
   private let note: @Sendable (HostEvent) -> Void
-  private let patience: Duration
+  private let backlogTime: Duration
 
-  /// How long a stopping agent waits for running and queued hooks.
-  static let shutdownTimeout: TimeAmount = .seconds(5)
   /// How long a stopped hook can delay the next: its grace period, plus a margin for a process in uninterruptible
   /// sleep, such as on a hung disk.
-  private static let hold: TimeAmount = .seconds(2)
+  private static let hold: Duration = .seconds(2)
   /// The pause after a shortage has kept a hook from starting.
   private static let retryDelay: TimeAmount = .milliseconds(250)
 
   /// - Parameters:
-  ///   - patience: How long a hook may have run before a stopping agent ends it in favour of those behind it.
+  ///   - backlogTime: How long a stopping agent works through its queues before it skips all but the last state hooks.
   ///   - note: Receives the events for the journal.
-  init(on eventLoop: any EventLoop, patience: Duration = .seconds(10), note: @escaping @Sendable (HostEvent) -> Void) {
+  init(on eventLoop: any EventLoop, backlogTime: Duration = .seconds(5), note: @escaping @Sendable (HostEvent) -> Void)
+  {
     self.eventLoop = eventLoop
-    self.patience = patience
+    self.backlogTime = backlogTime
     self.note = note
     state = .makeBoxSendingValue(State(), eventLoop: eventLoop)
   }
@@ -159,26 +160,26 @@ final class HookService: Sendable {
     }
   }
 
-  /// Calls the completion once no hook is running or queued. After `shutdownTimeout`, running hooks are stopped and
-  /// queued ones are dropped.
-  func close(completion: @escaping @Sendable () -> Void) {
+  /// Calls the completion once no hook is running or queued. Each hook has its own timeout.
+  ///
+  /// - Parameter expect: Gets the longest time that this can take, unless there is nothing to wait for.
+  func close(expect: @escaping @Sendable (Duration) -> Void = { _ in }, completion: @escaping @Sendable () -> Void) {
     eventLoop.execute { [self] in
+      let times: [Duration] = state.value.queues.values.map { $0.longestEnd(pause: Self.hold) }
+      if let longest = times.max(), longest > .zero { expect(backlogTime + longest) }
       state.value.whenIdle = completion
       callIfIdle()
-      // A hook that hangs must not use up the time of `fault`, which may have to stop the service.
-      for queue in state.value.queues.values where !queue.waiting.isEmpty {
-        guard let run = queue.running else { continue }
-        let left: Duration = max(patience - (Timestamp.now - run.since), .zero)
-        eventLoop.scheduleTask(in: TimeAmount(left)) { [self, command = run.command] in stop(command) }
-      }
-      eventLoop.scheduleTask(in: Self.shutdownTimeout) { [self] in
-        for name in state.value.queues.keys {
-          state.value.queues[name]?.removeAll()
-          if let run = state.value.queues[name]?.running { stop(run.command) }
-        }
-        callIfIdle()
-      }
+      eventLoop.scheduleTask(in: TimeAmount(backlogTime)) { [self] in dropBacklog() }
     }
+  }
+
+  /// Leaves only the hooks that must still undo something, so that neither a long queue nor a shortage holds up a stop.
+  private func dropBacklog() {
+    state.value.isOutOfTime = true
+    for name in state.value.queues.keys {
+      for job in state.value.queues[name]?.removeBacklog() ?? [] { skipped(job, "the agent is stopping") }
+    }
+    callIfIdle()
   }
 
   // MARK: Queues
@@ -259,7 +260,7 @@ final class HookService: Sendable {
   /// Stops a hook, and abandons its process if that does not exit in time.
   private func stop(_ command: RunningCommand) {
     command.stop()
-    eventLoop.scheduleTask(in: Self.hold) { command.leave() }
+    eventLoop.scheduleTask(in: TimeAmount(Self.hold)) { command.leave() }
   }
 
   private func ended(_ result: CommandResult, in name: QueueName) {
@@ -267,7 +268,7 @@ final class HookService: Sendable {
     run.timer.cancel()
     state.value.queues[name]?.running = nil
     // The election deals with the failure of a hook that it waits for.
-    if result.mayRetry, !run.job.hook.isAwaited, !run.isOverdue, !run.isStale {
+    if result.mayRetry, !run.job.hook.isAwaited, !run.isOverdue, !run.isStale, !state.value.isOutOfTime {
       return retry(run.job, after: HookReport.Run(result, since: run.since), in: name)
     }
     if run.job.hook == .master || run.job.hook == .beforePromote { state.value.whenEnded?(WireID(name: name.group)) }
