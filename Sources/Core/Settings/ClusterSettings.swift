@@ -43,6 +43,8 @@ package struct ClusterSettings: Hashable, Codable, Sendable {
   /// How long this node may be silent before its groups move; nil where that follows from the interval. Each node has
   /// its own.
   package var timeout: Duration?
+  /// Whether a group has lasting effects, and the file sets neither the timeout nor the interval.
+  package var isPatient: Bool = false
   /// The UDP port of heartbeats.
   package var port: UInt16
   /// Every node, this one included; all with the same number of addresses.

@@ -30,7 +30,7 @@ extension ConfigurationReport {
     if settings.timeout == nil, settings.timing.lease < TimeoutAdvice.usual {
       lines.append("            later for ten minutes after a stall, unless `heartbeat.timeout` is set")
     }
-    lines += failoverLines
+    lines += failoverLines + PatienceText(settings: settings).lines
     if let advice = TimeoutAdvice(settings) {
       lines += ["Hiccups     \(advice.problem)"] + advice.remedies.map { "            " + $0 }
     }

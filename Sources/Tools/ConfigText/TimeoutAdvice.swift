@@ -14,9 +14,10 @@ package struct TimeoutAdvice {
   package static let usual: Duration = .seconds(3)
   private static let mostNamed: Int = 4
 
-  /// Nil where the operator has chosen a timeout, or one would add little.
+  /// Nil where the node has a fixed timeout, or one would add little.
   package init?(_ settings: ClusterSettings) {
-    let exposed: [String] = settings.groups.filter { $0.rideThrough == .zero }.map(\.name)
+    let covered = Set(settings.patientGroups.map(\.name))
+    let exposed: [String] = settings.groups.filter { $0.rideThrough == .zero && !covered.contains($0.name) }.map(\.name)
     let timeout: Duration = Self.timeout(for: settings)
     guard settings.timeout == nil, settings.nodes.count > 1, !exposed.isEmpty, settings.timing.lease * 2 <= timeout
     else { return nil }
@@ -51,9 +52,6 @@ package struct TimeoutAdvice {
   }
 
   package static func timeout(for settings: ClusterSettings) -> Duration {
-    settings.groups.compactMap(\.vrrp).map { longest(besideVRRP: $0.interval) }.reduce(usual, min)
+    settings.groups.compactMap(\.vrrp).map { Timing.longestTimeout(besideVRRP: $0.interval) }.reduce(usual, min)
   }
-
-  /// The lease must end before a VRRP backup takes over, which may be two advertisement intervals after a host's death.
-  private static func longest(besideVRRP interval: Duration) -> Duration { interval * 2 - .milliseconds(10) }
 }

@@ -29,6 +29,7 @@ private func complaint(_ keys: String = "", top: String = "") -> String {
 
 private let vrrp = ", protocol: vrrp, virtual-router: 51"
 private let hook = ", hooks: { master: /bin/true }"
+private let interval = "heartbeat: { interval: 100ms }"
 private let whenFinal = ", run-hooks: when-final"
 
 @Suite struct HiccupKeyTests {
@@ -42,8 +43,9 @@ private let whenFinal = ", run-hooks: when-final"
   }
 
   @Test(arguments: [hook, hook + ", run-hooks: at-once", ", provider: [/bin/cloud]"])
-  func `side effects turn the default off, and a timeout is advised`(keys: String) throws {
-    let file = try read(keys)
+  func `side effects turn the default off, and beside an interval a timeout is advised`(keys: String) throws {
+    #expect(try TimeoutAdvice(read(keys).settings) == nil)
+    let file = try read(keys, top: interval)
     #expect(file.settings.groups[0].rideThrough == .zero)
     #expect(ConfigurationReport(file).lines.contains { $0.contains("timeout: 3s") })
     #expect(try read(keys + ", ride-through: 2s").settings.groups[0].rideThrough == .seconds(2))
@@ -52,7 +54,7 @@ private let whenFinal = ", run-hooks: when-final"
 
   @Test(arguments: [("", true), (", preempt: false", true), (vrrp, false), (", direct-return: true", false)])
   func `hooks get when-final as the alternative wherever it is accepted`(keys: String, isNamed: Bool) throws {
-    let lines = ConfigurationReport(try read(keys + ", hooks: { master: /bin/true }")).lines
+    let lines = ConfigurationReport(try read(keys + ", hooks: { master: /bin/true }", top: interval)).lines
     #expect(lines.contains { $0.contains("heartbeat: { timeout:") })
     #expect(lines.contains { $0.contains("only notify or restart, `run-hooks: when-final` keeps") } == isNamed)
   }

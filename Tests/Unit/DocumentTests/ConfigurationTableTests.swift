@@ -49,7 +49,9 @@ struct ConfigurationTableTests {
     for table in Self.tables {
       for row in try table.rows("Key", "Default") where row[1].wholeMatch(of: /`[^`]+`/) != nil {
         let (key, value) = (plain(row[0]), plain(row[1]))
-        let needed = Example.needed[key] ?? ""
+        // A written interval turns the long default timeout off.
+        let needed =
+          table.name == "configuration heartbeat" && key == "interval" ? "timeout: 1s, " : Example.needed[key] ?? ""
         let written = try settings(adding: "\(needed)\(key): \(value)", to: place(table))
         #expect(written == (try settings(adding: needed, to: place(table))), "\(table.name): \(key)")
         count += 1

@@ -108,17 +108,18 @@ struct FingerprintTests {
 
   @Test("each field that must be equal changes it, and what is each node's own does not")
   func fields() throws {
-    let route = try VirtualRoute("default via 10.0.0.1 table 100")
-    let rule = try VirtualRule("from 10.0.0.5 table 100")
+    let (route, rule) = try (VirtualRoute("default via 10.0.0.1 table 100"), VirtualRule("from 10.0.0.5 table 100"))
     check(
       settings(),
-      own: ["here", "timeout", "isGated", "pingsVIP", "startupDelay", "carrierDelay", "serviceSync", "bgp"],
+      own: [
+        "here", "timeout", "isPatient", "isGated", "pingsVIP", "startupDelay", "carrierDelay", "serviceSync", "bgp",
+      ],
       [
         "cluster": { $0.cluster = "other" }, "interval": { $0.interval = .milliseconds(101) },
         "port": { $0.port = 7113 }, "nodes": { $0.nodes[0].name = "gamma" }, "here": { $0.here = 1 },
         "isGated": { $0.isGated = false }, "startupDelay": { $0.startupDelay = .seconds(1) },
         "carrierDelay": { $0.carrierDelay = .seconds(1) }, "pingsVIP": { $0.pingsVIP.toggle() },
-        "serviceSync": { $0.serviceSync = ServiceSync(on: "eth0", id: 1) },
+        "serviceSync": { $0.serviceSync = ServiceSync(on: "eth0", id: 1) }, "isPatient": { $0.isPatient = true },
         "bgp": { $0.bgp = BGPSettings(autonomousSystem: 65001) }, "timeout": { $0.timeout = .seconds(3) },
         "arbiter": { $0.arbiter = ArbiterSettings(prefix: "/a/") }, "groups": { $0.groups.removeLast() },
       ],

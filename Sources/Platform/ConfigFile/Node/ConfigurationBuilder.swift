@@ -19,7 +19,7 @@ struct ConfigurationBuilder {
       controlGroup: draft.control.group
     )
     configuration.probesAtOnce = draft.probesAtOnce
-    configuration.etcd = draft.arbiter?.etcd
+    configuration.etcd = draft.arbiter?.settings(for: configuration.settings)
     configuration.places = draft.places
     configuration.speakers = draft.nodes.map(SpeakerCheck(draft: draft, diagnostics: diagnostics).speaker)
     configuration.settings.bgp = configuration.speakers[here]
@@ -40,7 +40,9 @@ struct ConfigurationBuilder {
       here: here,
       groups: draft.groups.map { builder.settings(of: $0).renamingInterfaces(nodes[here].ownName) }
     )
-    settings.timeout = draft.heartbeat.timeout?.value
+    let isUntuned: Bool = draft.heartbeat.timeout == nil && draft.heartbeat.interval == nil
+    settings.isPatient = isUntuned && settings.groups.contains { !$0.lastingEffects.isEmpty }
+    settings.timeout = draft.heartbeat.timeout?.value ?? settings.defaultTimeout(atMost: draft.arbiter?.longestTimeout)
     settings.pingsVIP = draft.heartbeat.pingsVIP?.value ?? true
     settings.startupDelay = draft.startupDelay
     settings.carrierDelay = draft.carrierDelay

@@ -21,6 +21,7 @@ extension SettingKey where Whole == NodeConfiguration {
     [
       Self(ClusterKey.interval, in: ClusterKey.heartbeat, \.settings.interval),
       Self(ClusterKey.timeout, in: ClusterKey.heartbeat, \.settings.timeout),
+      Self(ClusterKey.timeout, in: ClusterKey.heartbeat, \.settings.isPatient),
       Self(ClusterKey.pingVIP, in: ClusterKey.heartbeat, \.settings.pingsVIP),
       Self(ClusterKey.startupDelay, \.settings.startupDelay),
       Self(ClusterKey.carrierDelay, \.settings.carrierDelay),

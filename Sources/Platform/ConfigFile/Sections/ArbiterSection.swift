@@ -12,6 +12,24 @@ struct DraftArbiter {
   var prefix: String?
   /// Where the key stands.
   var position: SourcePosition
+  /// Whether the file leaves `lease` to its default.
+  var isLeaseDefault: Bool
+
+  /// The share of etcd's lease that is always left, since it is renewed after a quarter. With a longer timeout, a
+  /// successor may have to wait after an agent's crash, and the gate is renewed by transactions.
+  private static let leaseLeft: Double = 0.75
+
+  /// The longest default timeout that suits the file's `lease`; nil if it has none.
+  var longestTimeout: Duration? { isLeaseDefault ? nil : etcd.span.scaled(by: Self.leaseLeft) }
+
+  /// The settings with a default lease that outlasts a default timeout, in etcd's whole seconds.
+  func settings(for cluster: ClusterSettings) -> EtcdSettings {
+    guard isLeaseDefault, cluster.isPatient, let timeout = cluster.timeout else { return etcd }
+    var longer: EtcdSettings = etcd
+    let seconds: Double = timeout / Duration.seconds(1) / Self.leaseLeft
+    longer.span = max(etcd.span, .seconds(Int(seconds.rounded(.up))))
+    return longer
+  }
 
   /// The prefix with a slash at its end, so that no cluster's keys begin like another one's.
   func prefix(of cluster: String) -> String {
@@ -52,7 +70,7 @@ extension Reader where Value == DraftArbiter {
       guard let members else { return nil }
       var etcd = EtcdSettings(endpoints: members.map(\.value.endpoint), tls: tls)
       if let span { etcd.span = span }
-      return DraftArbiter(etcd: etcd, prefix: prefix, position: position)
+      return DraftArbiter(etcd: etcd, prefix: prefix, position: position, isLeaseDefault: span == nil)
     }
   }
 }

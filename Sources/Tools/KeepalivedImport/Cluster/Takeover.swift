@@ -57,8 +57,7 @@ struct HeartbeatChoice {
     else { return nil }
     let pace: Duration = min(shortest, Self.usualInterval)
     interval = pace == Self.usualInterval ? nil : pace
-    // A lease ends early by the clock drift, and counts from the last heartbeat; see "Timeout" in Docs/Design/Detection.md.
-    let patient = Self.rounded((stall + pace) / (1 - Timing.drift), .up, toMilliseconds: 10)
+    let patient: Duration = Timing.timeout(outlasting: stall, pace: pace)
     // A standby waits a margin beyond the timeout, and the last heartbeat is on average almost half an interval old.
     let age: Duration = pace * (Timing.earliest / 2)
     let quick = Self.rounded(outage + age - Timing.takeoverMargin, .down, toMilliseconds: 1)
@@ -66,11 +65,11 @@ struct HeartbeatChoice {
     timeout = max(min(patient, quick, .seconds(100)), least)
   }
 
-  /// Beside VRRP the lease must end before a backup takes over, which may be two intervals after a host's death.
+  /// Chooses the longest timeout that VRRP allows.
   init?(besideVRRP takeovers: [Takeover]) {
     guard let shortest = takeovers.map(\.interval).min() else { return nil }
     interval = nil
-    timeout = min(shortest * 2 - .milliseconds(10), .seconds(100))
+    timeout = min(Timing.longestTimeout(besideVRRP: shortest), .seconds(100))
     // Baton waits for the default lease in any case.
     if timeout <= Timing(interval: Self.usualInterval).lease { return nil }
   }
