@@ -24,15 +24,11 @@ struct Arbiter {
   var silentUntil: Int64 = .min / 2
 
   static let usualDelay: ClosedRange<Duration> = .microseconds(200)...(.milliseconds(2))
-  /// The lifetime that hosts ask for their leases. They renew them after a quarter of it.
-  static let lease: Duration = .seconds(2)
   /// How long its side on a host waits for an answer.
   static let patience: Duration = .milliseconds(500)
 
   /// How long a host may take to have a lease again after a trouble: what it has asked meanwhile it must first give up.
   static let recovery: Duration = .seconds(3)
-  /// How long a vote may outlive its holder: the lease, as it stood, and until the others look again.
-  static let longestPromise: Duration = .milliseconds(2100)
 
   /// Whether all reach it, and it answers soon.
   func isHealthy(at now: Int64) -> Bool {
@@ -95,6 +91,13 @@ enum ArbiterEvent {
   case timer(Int)
 }
 
+extension Plan {
+  /// The lifetime that hosts ask for their leases. They renew them after a quarter of it.
+  var arbiterLease: Duration { .seconds(isHeartbeatDefault && hasTimeout ? 4 : 2) }
+  /// How long a vote may outlive its holder: the lease, as it stood, and until the others look again.
+  var longestPromise: Duration { arbiterLease + .milliseconds(100) }
+}
+
 extension World {
   /// As whom a new agent claims votes. The daemon replaces its client when a reload adds the arbiter. This one lasts, so
   /// it takes its keys from the file that has the arbiter.
@@ -102,7 +105,7 @@ extension World {
     var arbitrated: Plan = plan
     if plan.arbiterLoss != nil { arbitrated.hasQuorum = true }
     return ((try? settings(of: host, arbitrated)) ?? node.settings)
-      .claimant(incarnation: node.bootID, after: hosts[host].lastBootID, span: Arbiter.lease)
+      .claimant(incarnation: node.bootID, after: hosts[host].lastBootID, span: plan.arbiterLease)
   }
 
   /// Lets a host's side of the arbiter go on.

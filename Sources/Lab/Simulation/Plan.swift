@@ -20,6 +20,8 @@ package struct Plan: Hashable, Sendable {
   package var beats = 1
   /// Whether the file has a `heartbeat.timeout` even so, which keeps it from adapting.
   package var isTimeoutFixed = false
+  /// Whether the file sets neither the interval nor a timeout. `interval` must then be what the nodes announce.
+  package var isHeartbeatDefault: Bool = false
   /// The groups' `ride-through`; nil for the default.
   package var rideThrough: Duration?
   package var groups = 1
@@ -169,16 +171,32 @@ package struct Plan: Hashable, Sendable {
   /// The time between two heartbeats.
   private var pace: Duration { min(max(interval / beats, .milliseconds(10)), interval) }
 
-  /// Whether the file has a `heartbeat.timeout`, which cannot be shorter than 10 ms.
+  /// Whether the nodes have a fixed timeout, which cannot be shorter than 10 ms.
   var hasTimeout: Bool {
-    (pace < interval || isTimeoutFixed) && interval * 7 / 4 >= .milliseconds(10) && interval <= .seconds(10)
+    if isHeartbeatDefault { return interval > ClusterSettings.defaultInterval }
+    return (pace < interval || isTimeoutFixed) && interval * 7 / 4 >= .milliseconds(10) && interval <= .seconds(10)
+  }
+
+  /// Whether the nodes send several heartbeats in the interval that they announce.
+  var hasLongTimeout: Bool { hasTimeout && (isHeartbeatDefault || beats > 1) }
+
+  /// Takes the interval out of the file, if that gives the nodes a longer timeout.
+  mutating func adoptDefaultTimeout() {
+    var plain: Plan = self
+    plain.isHeartbeatDefault = true
+    guard let settings = try? plain.settings().first, settings.timeout != nil else { return }
+    (isHeartbeatDefault, interval) = (true, settings.timing.interval)
+  }
+
+  private var heartbeatLine: String {
+    let times: String = hasTimeout ? "\(pace.spelled), timeout: \((interval * 7 / 4).spelled)" : interval.spelled
+    let keys: [String] = (isHeartbeatDefault ? [] : ["interval: \(times)"]) + (pingsVIP ? [] : ["ping-vip: false"])
+    return keys.isEmpty ? "" : "heartbeat: { \(keys.joined(separator: ", ")) }"
   }
 
   /// The configuration file of a host.
   func text(for host: Int) -> String {
-    let ping: String = pingsVIP ? "" : ", ping-vip: false"
-    let heartbeat: String = hasTimeout ? "\(pace.spelled), timeout: \((interval * 7 / 4).spelled)" : interval.spelled
-    var lines = ["cluster: simulated", "key-file: key", "heartbeat: { interval: \(heartbeat)\(ping) }"]
+    var lines = ["cluster: simulated", "key-file: key", heartbeatLine]
     if startupDelay > .zero { lines.append("startup-delay: \(startupDelay.spelled)") }
     if carrierDelay > .zero { lines.append("carrier-delay: \(carrierDelay.spelled)") }
     lines.append("safety: \(hasQuorum && !isMixed ? "quorum" : "available")")
@@ -258,7 +276,7 @@ package struct Plan: Hashable, Sendable {
     switch change {
     case .comment: comments += 1
     case .priority(let node, let priority): priorities[node] = priority
-    case .interval(let interval): self.interval = interval
+    case .interval(let interval): (self.interval, isHeartbeatDefault) = (interval, false)
     case .preempt(let isOn): preempt = isOn
     case .addresses(let count): addresses = min(max(count, 1), 3)
     case .groups(let count): groups = min(max(count, 1), 4)

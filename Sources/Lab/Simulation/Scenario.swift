@@ -102,6 +102,7 @@ package struct Scenario: Hashable, Sendable {
     case "when-all-fail": plan.whenAllFail = words.choice(GroupSettings.WhenAllFail.self) ?? plan.whenAllFail
     case "gate": plan.hasGate = words.isOn() ?? plan.hasGate
     case "fixed-timeout": plan.isTimeoutFixed = words.isOn() ?? plan.isTimeoutFixed
+    case "default-heartbeat": plan.isHeartbeatDefault = words.isOn() ?? plan.isHeartbeatDefault
     case "ping-vip": plan.pingsVIP = words.isOn() ?? plan.pingsVIP
     case "hooks": plan.hasHooks = words.isOn() ?? plan.hasHooks
     case "quorum": plan.hasQuorum = words.isOn() ?? plan.hasQuorum
@@ -152,6 +153,7 @@ package struct Scenario: Hashable, Sendable {
     if plan.whenAllFail != standard.whenAllFail { lines.append("when-all-fail \(plan.whenAllFail.rawValue)") }
     if !plan.hasGate { lines.append("gate off") }
     if plan.isTimeoutFixed { lines.append("fixed-timeout on") }
+    if plan.isHeartbeatDefault { lines.append("default-heartbeat on") }
     if plan.pingsVIP { lines.append("ping-vip on") }
     if plan.hasHooks { lines.append("hooks on") }
     if plan.hasFinalHooks { lines.append("final-hooks on") }

@@ -119,7 +119,7 @@ struct SweepTests {
     isExcused: Bool
   ) throws {
     let entry = "fault some\n why It is so.\n finds connection-lost\n when stall\n at-most \(bound)"
-    let single = try #require(Combination.singles().first { "\($0)" == "slow-hooks, steady, stall 1s on master" })
+    let single = try #require(Combination.singles().first { "\($0)" == "hasty-hook, steady, stall 1s on master" })
     let findings = try single.run(exceptions: Exceptions(parsing: entry)).findings
     let finding = try #require(findings.first { $0.symptom == .connectionLost })
     #expect(finding.excuses.isEmpty != isExcused)
@@ -128,8 +128,10 @@ struct SweepTests {
   @Test(arguments: [("pairs", true), ("seeds", false)])
   func `a pair is not excused by an entry for seeds`(scope: String, isExcused: Bool) throws {
     let entry = "fault some\n why It is so.\n finds connection-lost\n when stall\n at-most 2 moves\n needs \(scope)"
-    let name = /slow-hooks, steady, stall 1s on master, after \w+ reload on standby/
-    let pair = try #require(Combination.pairsOfFaults(round: 0).first { "\($0)".starts(with: name) })
+    let name = /hasty-hook, steady, stall 1s on master, after \w+ reload on standby/
+    let pair = try #require(
+      Combination.pairsOfFaults(round: 0, with: [.hastyHook]).first { "\($0)".starts(with: name) }
+    )
     let findings = try pair.run(exceptions: Exceptions(parsing: entry)).findings
     let finding = try #require(findings.first { $0.symptom == .connectionLost })
     #expect(finding.excuses.isEmpty != isExcused)

@@ -214,7 +214,7 @@ final class AnswerCheck {
       // What it took over by its slow clock is sorted out like everything else.
       let promise = world.timing.gateTime + Timing.kernelTick
       // Under a quorum it answers for as long as it was last allowed to, by the other nodes or by the arbiter.
-      let permission = world.plan.arbiterLoss == nil ? promise : max(promise, Arbiter.longestPromise)
+      let permission = world.plan.arbiterLoss == nil ? promise : max(promise, world.plan.longestPromise)
       let isNew = since - host.wokeAt <= promise.nanoseconds && world.now < patience
       if needsMajority ? world.now <= host.wokeAt + permission.nanoseconds : isNew {
         return "\(Plan.names[index]) has just woken up"

@@ -97,7 +97,7 @@ final class OutageCheck {
     let report = ConfigurationReport(configuration)
     guard report.groups.indices.contains(group) else { return }
     let asking = (world.plan.hasHooks ? Plan.hookTimeout : .zero) + answerTime(world)
-    let promise = world.arbiter.hasHolder(of: Plan.groupName(group)) ? Arbiter.longestPromise : .zero
+    let promise = world.arbiter.hasHolder(of: Plan.groupName(group)) ? world.plan.longestPromise : .zero
     // A host that is still there answers the first pings, so one more is waited for.
     let ping: Duration = world.plan.pingsVIP && command != .powerOff(host) ? Timing.pingTimeout : .zero
     let printed: Duration =
@@ -146,7 +146,7 @@ final class OutageCheck {
     let masters: [Int] = (0..<world.plan.groups).flatMap(world.answering(group:))
     guard world.plan.arbiterLoss != nil, masters.contains(where: { $0 != host }) else { return .zero }
     let lease: Duration = world.timing.lease + world.checks.wire.patience(in: world.now...world.now, world)
-    return max(lease - Arbiter.lease.scaled(by: 0.75 - Timing.drift), .zero)
+    return max(lease - world.plan.arbiterLease.scaled(by: 0.75 - Timing.drift), .zero)
   }
 
   private func begin(

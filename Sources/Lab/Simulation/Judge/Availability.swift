@@ -18,7 +18,8 @@ struct Availability {
     (self.group, self.history, self.world) = (group, history, world)
     takeover =
       group.printed.outage.upperBound.scaled(by: 1 + Timing.drift) + group.printed.settings.hookTimeout
-      + (world.plan.arbiterLoss == nil ? .zero : Arbiter.longestPromise) + (world.plan.isRouted ? Routers.delay : .zero)
+      + (world.plan.arbiterLoss == nil ? .zero : world.plan.longestPromise)
+      + (world.plan.isRouted ? Routers.delay : .zero)
       + .milliseconds(50)
   }
 

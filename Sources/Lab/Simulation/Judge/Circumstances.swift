@@ -61,7 +61,7 @@ extension World {
       .drop: plan.whenAllFail == .drop,
       .role: plan.followsPrimary,
       .bgp: plan.isRouted,
-      .timeout: plan.hasTimeout && plan.beats > 1,
+      .timeout: plan.hasLongTimeout,
       .keepWhenFull: plan.keepsWhenFull,
       .quickRemoteProbes: plan.peers == .either && plan.probeInterval <= plan.interval,
       .noPreempt: !plan.preempt,

@@ -80,8 +80,10 @@ package struct Combination: Sendable, CustomStringConvertible {
   }
 
   /// Each clean fault followed by each other one, in a steady cluster. In turns, the second begins after 0.5 or 4 s.
-  package static func pairsOfFaults(round: Int) -> [Combination] {
-    [Setting.defaults, .witness, .slowHooks].flatMap { setting -> [Combination] in
+  package static func pairsOfFaults(round: Int, with settings: [Setting] = [.defaults, .witness, .slowHooks])
+    -> [Combination]
+  {
+    settings.flatMap { setting -> [Combination] in
       let blows: [Blow] = blows(of: cleanFaults, for: Setting.scenario(with: [setting]).plan)
         .filter { $0.victim != .allMasterFirst && $0.victim != .allMasterLast }
       return blows.indices.flatMap { first in

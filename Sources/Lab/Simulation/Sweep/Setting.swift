@@ -10,6 +10,8 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
   case drain
   case slowHooks = "slow-hooks"
   case hooksWithRideThrough = "hooks-with-ride-through"
+  /// A file that sets `heartbeat.interval` keeps the short timeout, although its hook runs at once.
+  case hastyHook = "hasty-hook"
   case quickRestartHook = "quick-restart-hook"
   case slowRestartHook = "slow-restart-hook"
   /// The service listens only five seconds after the hook has restarted it.
@@ -29,6 +31,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
     var scenario = Scenario()
     (scenario.plan.hasProbes, scenario.plan.defaultProbe, scenario.plan.pingsVIP) = (true, .http, true)
     for setting in settings { setting.change(&scenario.plan) }
+    if !settings.contains(.hastyHook), !settings.contains(.timeout) { scenario.plan.adoptDefaultTimeout() }
     guard let hooks = settings.compactMap(\.hooks).last else { return scenario }
     scenario.commands = (0..<scenario.plan.nodes).map { .hooks($0, hooks) }
     return scenario
@@ -45,7 +48,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
     case .drain: plan.drain = .seconds(10)
     case .slowHooks: plan.hasHooks = true
     case .hooksWithRideThrough: (plan.hasHooks, plan.rideThrough) = (true, .seconds(3))
-    case .quickRestartHook, .slowRestartHook, .lateListener: plan.hasMasterHook = true
+    case .hastyHook, .quickRestartHook, .slowRestartHook, .lateListener: plan.hasMasterHook = true
     case .finalHooks:
       plan.hasMasterHook = true
       plan.hasFinalHooks = true
@@ -69,7 +72,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
   private var hooks: Command.Hooks? {
     switch self {
     case .slowHooks: .quick(Plan.hookTimeout * 9 / 10)
-    case .quickRestartHook, .finalHooks: .restarting(.milliseconds(300))
+    case .hastyHook, .quickRestartHook, .finalHooks: .restarting(.milliseconds(300))
     case .slowRestartHook: .restarting(.seconds(10))
     default: nil
     }
