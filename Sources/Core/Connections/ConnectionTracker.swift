@@ -7,6 +7,7 @@
 //     new holder    tickles what any node lists, unless it lives here                       Takeovers
 //
 // A draining node still counts as a holder, and the new holder spares its list for as long as it forwards to that node.
+// In the default drain, that goes only for the web's ports; for all others, the node is an old holder.
 // While a takeover is provisional, the old holder aborts nothing and the new one sends no tickles.
 
 import Base
@@ -19,7 +20,7 @@ package enum ConnectionNotice: Sendable {
   case draining([VirtualAddress])
   case removing([VirtualAddress])
   /// The nodes to which this host's kernel now forwards the packets of some VIPs; none where that has ended.
-  case forwarding([IPAddress: Set<WireID>])
+  case forwarding([IPAddress: Set<WireID>], isDefault: Bool = false)
   /// Whether the takeover of these VIPs is provisional.
   case holdingClients([VirtualAddress], Bool)
   /// Whether this node waits for a group to come back.
@@ -107,8 +108,12 @@ package struct ConnectionTracker {
       case .announcing(let addresses):
         if !removed.isEmpty { takeovers.release(Swift.exchange(&removed, with: [])) }
         takeovers.serve(addresses.map(\.address), at: now)
-      case .draining(let addresses): removed.formUnion(addresses.lazy.map(\.address))
-      case .forwarding(let nodes): takeovers.spare(nodes, at: now)
+      case .draining(let addresses):
+        removed.formUnion(addresses.lazy.map(\.address))
+        for virtual in addresses where plan.drainsByDefault(virtual.address) {
+          releases.releaseUndrained(of: virtual.address, at: now)
+        }
+      case .forwarding(let nodes, let isDefault): takeovers.spare(nodes, isDefault: isDefault, at: now)
       case .removing(let addresses):
         for virtual in addresses {
           releases.release(virtual.address, wasHeld: held.remove(virtual.address) != nil, at: now)
@@ -158,7 +163,9 @@ package struct ConnectionTracker {
     let listed: Set<IPAddress> = addresses.filter(plan.covers)
     exchange.publish(open.filter { listed.contains($0.key) }, for: listed)
     return open.reduce(0) { (sum: Int, entry: (key: IPAddress, value: Set<Flow>)) in
-      sum + entry.value.count { !master.contains($0.remote(entry.key.family)) }
+      let isDefault: Bool = plan.drainsByDefault(entry.key)
+      return sum
+        + entry.value.count { $0.isDrained(byDefault: isDefault) && !master.contains($0.remote(entry.key.family)) }
     }
   }
 

@@ -1,6 +1,7 @@
 // TCP connections as values. There may be hundreds of thousands, so they are grouped by their VIP and kept small.
 
 import Base
+import Settings
 
 /// One TCP connection of a VIP: the remote end, and the VIP's port.
 package struct Flow: Hashable, Sendable {
@@ -19,6 +20,9 @@ package struct Flow: Hashable, Sendable {
   package func remote(_ family: IPAddress.Family) -> IPAddress {
     family == .v4 ? IPAddress(v4: UInt32(truncatingIfNeeded: low)) : IPAddress(v6: UInt128(high) << 64 | UInt128(low))
   }
+
+  /// Whether a drain keeps this connection. The default drain keeps only those to the web's ports.
+  func isDrained(byDefault isDefault: Bool) -> Bool { !isDefault || DefaultDrain.ports.contains(port) }
 
   package func hash(into hasher: inout Hasher) {
     hasher.combine(low)

@@ -33,10 +33,15 @@ struct ListExchange {
   var replicas: [ConnectionList] { links.values.map(\.replica.list) }
 
   /// Returns the peers' lists and the broken connections for a master to tickle, except those that may be draining.
-  func candidates(sparing spared: [IPAddress: Set<WireID>] = [:]) -> [ConnectionList] {
-    guard !spared.isEmpty else { return replicas + [broken.all] }
-    return links.map { id, link in link.replica.list.filter { spared[$0.key]?.contains(id) != true } }
-      + [broken.all.filter { spared[$0.key] == nil }]
+  func candidates(sparing spared: [IPAddress: Drainers] = [:]) -> [ConnectionList] {
+    func undrained(_ list: ConnectionList, of node: WireID?) -> ConnectionList {
+      var rest: ConnectionList = list
+      for (address, drainers) in spared where node.map(drainers.nodes.contains) ?? true {
+        rest[address] = list[address]?.filter { !$0.isDrained(byDefault: drainers.isDefault) }
+      }
+      return rest
+    }
+    return links.map { id, link in undrained(link.replica.list, of: id) } + [undrained(broken.all, of: nil)]
   }
 
   /// - Parameters:
@@ -52,9 +57,12 @@ struct ListExchange {
     for id in Array(links.keys) { links[id]?.isRecipient = recipients.contains(id) }
   }
 
-  /// Records that this node's connections of a VIP are aborted.
-  mutating func markBroken(_ address: IPAddress) {
-    broken.add(own.removeValue(forKey: address) ?? [], of: address, from: nil)
+  /// Records that this node's connections of a VIP are aborted, except those that the default drain keeps if it runs.
+  mutating func markBroken(_ address: IPAddress, isDraining: Bool) {
+    let all: Set<Flow> = own[address] ?? []
+    let kept: Set<Flow> = isDraining ? all.filter { $0.isDrained(byDefault: true) } : []
+    own[address] = kept.isEmpty ? nil : kept
+    broken.add(all.subtracting(kept), of: address, from: nil)
     outgoing = nil
   }
 

@@ -8,6 +8,8 @@ struct Releases {
   private struct Release {
     /// Nil for what an earlier incarnation left.
     let time: Instant?
+    /// Whether the VIP stays for the default drain, whose connections are no leftovers.
+    var isDraining: Bool = false
     var leftovers: [LocalConnection] = []
   }
 
@@ -36,6 +38,13 @@ struct Releases {
   mutating func release(_ address: IPAddress, wasHeld: Bool, at now: Instant) {
     guard wasHeld || untaken[address] == nil else { return }
     unlisted[address] = unlisted[address] ?? Release(time: wasHeld ? now : nil)
+    unlisted[address]?.isDraining = false
+    listAt = listAt ?? now + Self.listingDelay
+  }
+
+  /// Releases the connections that the default drain does not keep.
+  mutating func releaseUndrained(of address: IPAddress, at now: Instant) {
+    unlisted[address] = Release(time: now, isDraining: true)
     listAt = listAt ?? now + Self.listingDelay
   }
 
@@ -101,6 +110,7 @@ struct Releases {
     let served: ConnectionList = found.served
     // A local client without its other end here has already reached the successor, or a virtual service.
     for connection in found where served[connection.address]?.contains(connection.flow) == true {
+      if releases[connection.address]?.isDraining == true, connection.flow.isDrained(byDefault: true) { continue }
       releases[connection.address]?.leftovers.append(connection)
     }
     // Asked after the listing: while the address is here, a connection may be new and well.
@@ -111,7 +121,7 @@ struct Releases {
     exchange.publish(last, for: Set(releases.keys))
     for address in last.keys {
       guard let release = releases[address] else { continue }
-      untaken[address] = gone.contains(address) ? release : Release(time: release.time)
+      untaken[address] = gone.contains(address) || release.isDraining ? release : Release(time: release.time)
       let due: Instant = release.time.map { $0 + Self.confirmation } ?? host.now
       askAt = min(askAt ?? due, due)
     }
@@ -129,8 +139,9 @@ struct Releases {
   }
 
   private mutating func take(_ address: IPAddress, _ exchange: inout ListExchange) {
-    pendingAborts += untaken.removeValue(forKey: address)?.leftovers ?? []
-    exchange.markBroken(address)
+    guard let release = untaken.removeValue(forKey: address) else { return }
+    pendingAborts += release.leftovers
+    exchange.markBroken(address, isDraining: release.isDraining)
   }
 
   /// Forgets the VIPs that are not in the plan.

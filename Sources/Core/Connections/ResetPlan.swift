@@ -18,6 +18,7 @@ package struct ResetPlan: Sendable {
     /// For a VIP that is announced by BGP, how long routers may keep a dead holder's route; nil for one on a LAN.
     let holdTime: Duration?
     let rideThrough: Duration
+    let drainsByDefault: Bool
 
     /// The pauses between the rounds of tickles.
     var pauses: [Duration] {
@@ -52,7 +53,8 @@ package struct ResetPlan: Sendable {
           isMovedByHook: group.hooks[.master] != nil || group.delivery.healthPort != nil,
           isMovedByProvider: group.delivery.provider != nil,
           holdTime: group.delivery.isRouted ? holdTime : nil,
-          rideThrough: group.rideThrough
+          rideThrough: group.rideThrough,
+          drainsByDefault: group.delivery.drainsByDefault
         )
       }
     }
@@ -64,6 +66,8 @@ package struct ResetPlan: Sendable {
   }
 
   func covers(_ address: IPAddress) -> Bool { targets[address] != nil }
+
+  func drainsByDefault(_ address: IPAddress) -> Bool { targets[address]?.drainsByDefault == true }
 
   /// Whether ARP or neighbour discovery shows who has a VIP. No host answers for a routed VIP, whose clients are reset
   /// only if the routers send them here. A cloud answers for any host.

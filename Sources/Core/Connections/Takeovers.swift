@@ -5,6 +5,13 @@
 
 import Base
 
+/// The nodes to which this host forwards the packets of a VIP.
+struct Drainers {
+  let nodes: Set<WireID>
+  /// Whether it forwards only those of the default drain.
+  let isDefault: Bool
+}
+
 /// The VIPs that this host serves, and the clients that are to learn of that.
 struct Takeovers {
   /// The VIPs that have been announced.
@@ -27,7 +34,7 @@ struct Takeovers {
   /// The VIPs whose rounds began while no peer was heard. This host may have been cut off, and reached no client.
   private var unwitnessed: Set<IPAddress> = []
   /// The nodes that this host forwards to.
-  private var spared: [IPAddress: Set<WireID>] = [:]
+  private var spared: [IPAddress: Drainers] = [:]
   /// The VIPs whose takeover is provisional.
   private var provisional: Set<IPAddress> = []
   /// The VIPs that a cloud is known to send here.
@@ -75,8 +82,8 @@ struct Takeovers {
   }
 
   /// Leaves the clients of these nodes alone, and no longer those of any other.
-  mutating func spare(_ nodes: [IPAddress: Set<WireID>], at now: Instant) {
-    for (address, ids) in nodes { spared[address] = ids.isEmpty ? nil : ids }
+  mutating func spare(_ nodes: [IPAddress: Set<WireID>], isDefault: Bool, at now: Instant) {
+    for (address, ids) in nodes { spared[address] = ids.isEmpty ? nil : Drainers(nodes: ids, isDefault: isDefault) }
     review(nodes.keys, at: now)
   }
 

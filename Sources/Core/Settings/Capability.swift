@@ -72,7 +72,7 @@ extension GroupSettings {
     }
   }
 
-  private func obstacle(to capability: Capability) -> String? {
+  func obstacle(to capability: Capability) -> String? {
     for trait in GroupTrait.allCases where has(trait) {
       if let obstacle = trait.obstacle(to: capability) { return obstacle }
     }

@@ -21,6 +21,7 @@ package enum Delivery: Hashable, Codable, Sendable {
     package var isDirectReturn: Bool
     /// How long open TCP connections may finish on the old master after a planned move.
     package var drain: Duration?
+    package var defaultDrain: DefaultDrain = .inapplicable
 
     package init(
       announcement: AnnouncementSettings = .init(),
@@ -73,7 +74,12 @@ package enum Delivery: Hashable, Codable, Sendable {
     }
   }
 
-  /// The value of the key `drain`: how long a node may keep the VIPs after a planned move.
+  package var drainsByDefault: Bool { link?.defaultDrain == .on }
+
+  /// The key `drain` as the file has it, where it has an effect.
+  package var writtenDrain: Duration? { link?.defaultDrain == .off ? .zero : drainOrOverlap }
+
+  /// How long a node may keep the VIPs after any planned move; nil unless the file has a `drain` time.
   package var drainOrOverlap: Duration? {
     switch self {
     case .link(let link): link.drain

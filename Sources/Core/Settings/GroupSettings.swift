@@ -164,7 +164,7 @@ extension GroupSettings {
       OptionalField("announce", delivery.announcement, isUsed: delivery.announcement != AnnouncementSettings()),
       OptionalField("direct-return", true, isUsed: delivery.isDirectReturn),
       OptionalField("reset-connections", false, isUsed: !resetsConnections),
-      OptionalField("drain", delivery.drainOrOverlap ?? .zero, isUsed: delivery.drainOrOverlap != nil),
+      OptionalField("drain", delivery.writtenDrain ?? .zero, isUsed: delivery.writtenDrain != nil),
       OptionalField("ride-through", rideThrough, isUsed: !isRideThroughDefault),
       OptionalField("run-hooks", runHooks.rawValue, isUsed: runHooks != .atOnce),
       OptionalField("health-port", Int(delivery.healthPort ?? 0), isUsed: delivery.healthPort != nil),

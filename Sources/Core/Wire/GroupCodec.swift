@@ -36,7 +36,10 @@ extension ByteWriter {
       }
       if record.lacking > 0 { writer.writeBlock(BlockType.lacking.rawValue) { $0.write(record.lacking) } }
       if let end = record.hookEndedAt { writer.writeBlock(BlockType.hook.rawValue) { $0.write(end.nanoseconds) } }
-      if let drain = record.drain { writer.writeBlock(BlockType.drain.rawValue) { $0.write(drain) } }
+      if let drain = record.drain {
+        let type: BlockType = drain.isDefault ? .defaultDrain : .drain
+        writer.writeBlock(type.rawValue) { $0.write(drain) }
+      }
       if let fault = record.forwardingFault {
         writer.writeBlock(BlockType.forwardingFault.rawValue) { $0.write(fault) }
       }
@@ -210,9 +213,10 @@ extension ByteReader {
     case .hook:
       guard let end = read(Int64.self), HeartbeatCodec.clocks.contains(end) else { return false }
       record.hookEndedAt = Instant(nanoseconds: end)
-    case .drain:
-      guard let drain = readDrain() else { return false }
+    case .drain, .defaultDrain:
+      guard record.drain == nil, let drain = readDrain() else { return false }
       record.drain = drain
+      record.drain?.isDefault = type == .defaultDrain
     case .forwardingFault, .drainLoss: return readDrainNews(type, into: &record)
     case .digest:
       guard let digest = read(UInt64.self) else { return false }

@@ -37,7 +37,8 @@ package struct Plan: Hashable, Sendable {
   package var preemptDelay: Duration = .zero
   /// Whether each group has two probes: `http`, whose failure forbids the group, and `load`, which costs 80 points.
   package var hasProbes = false
-  /// Makes `http` the only probe, with default settings and the real schedule. It needs `hasProbes`.
+  /// Makes `http` the only probe, with default settings and the real schedule. It needs `hasProbes`, and asks port 80,
+  /// which gives the group the default drain.
   package var defaultProbe: DefaultProbe?
   /// Whether `load` joins it, as a probe of something outside the host, such as its router.
   package var hasSecondProbe: Bool = false
@@ -266,7 +267,7 @@ package struct Plan: Hashable, Sendable {
       "interval: \(probeInterval.spelled), rise: 2, fall: 2" + (peers.map { ", peers: \($0.rawValue)" } ?? "")
     return [
       "    probes:",
-      "      http: { tcp: 127.0.0.1:80, \(rhythm) }",
+      "      http: { tcp: 127.0.0.1:8080, \(rhythm) }",
       "      load: { tcp: 127.0.0.1:81, \(rhythm)\(isAnycast ? "" : ", weight: -80") }",
     ]
   }
@@ -289,6 +290,15 @@ package struct Plan: Hashable, Sendable {
     case .moved(let areMoved): hasMovedAddresses = areMoved
     case .node(let node, let isKnown): if isKnown { strangers.remove(node) } else { strangers.insert(node) }
     }
+  }
+
+  /// Whether any file of this history may have a drain. It is cheap enough to ask at every step.
+  var mayDrain: Bool { drain != nil || defaultProbe != nil }
+
+  /// The time of the default drain, if the file gives it to a group.
+  var defaultDrain: Duration? {
+    guard defaultProbe != nil, let groups = (try? settings())?.first?.groups else { return nil }
+    return groups.contains(where: \.delivery.drainsByDefault) ? DefaultDrain.time : nil
   }
 
   /// How often probes come to a result.

@@ -156,12 +156,12 @@ private func text(of event: GroupEvent) -> String {
     "probe \(probe) has failed on \(masters) masters, so the move waits for \(wait.spelled)"
   case .damped(let times, let time): "lost \(times) times, so failback waits for \(time.spelled)"
   case .addressesDropped(let missing, let node): "\(node) lacks \(missing)"
-  case .drainBegan(_, let limit): "drains for at most \(limit.readable)"
-  case .drainEnded(let end, let finished, let left, _):
+  case .drainBegan(_, let limit, _): "drains for at most \(limit.readable)"
+  case .drainEnded(let end, let finished, let left, _, _):
     "the drain ends, \(finished) finished and \(left) left: \(end)"
   case .rideThrough(let node, let step): "ride-through for \(node): \(text(of: step))"
-  case .drainSkipped(let cause): "does not drain: \(cause)"
-  case .forwardingFailed(let cause): "cannot forward: \(cause)"
+  case .drainSkipped(let cause, _): "does not drain: \(cause)"
+  case .forwardingFailed(let cause, _): "cannot forward: \(cause)"
   }
 }
 

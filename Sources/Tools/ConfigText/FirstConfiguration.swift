@@ -193,14 +193,14 @@ extension FirstConfiguration {
       """
   }
 
-  /// Only a comment: whether two hosts may serve at once is for the operator to say.
+  /// Only a comment, since stops and maintenance then take longer.
   private var drain: String {
     guard probe?.isOfWebServer == true, witness == nil else { return "" }
     // An odd number of nodes has a quorum unless the file says otherwise.
     let safety: String =
       nodes.count.isMultiple(of: 2) ? "" : "    #safety: available  # required for draining; allows split brain\n"
     return """
-          # Lets open connections finish on the old master after a planned move. Two hosts serve meanwhile.
+          # Lets all open connections finish on the old master after any planned move. Two hosts serve meanwhile.
           #drain: 30s
       \(safety)
       """

@@ -144,8 +144,22 @@ extension ConfigurationReport.Group {
     ranking.count > 1 && (settings.rule != nil || settings.probes.contains { $0.consequence == .ineligible })
   }
 
+  private var defaultDrainLines: [String] {
+    guard !settings.delivery.drainsByDefault else {
+      return [
+        "  drain     after a failback or a hiccup, connections to \(DefaultDrain.portsText) finish on the old master for up to "
+          + DefaultDrain.time.readable,
+        "            two hosts serve meanwhile; `drain: 0s` turns this default off",
+      ]
+    }
+    // The gate is the last obstacle, so it is named only if nothing else explains why the default is not on.
+    guard settings.probesWebPort, settings.isResetting, let cause = settings.obstacleToDefaultDrain(isGated: false)
+    else { return [] }
+    return ["  drain     none, so every move resets connections: \(cause)"]
+  }
+
   private var drainLines: [String] {
-    guard let drain = settings.delivery.drainOrOverlap else { return [] }
+    guard let drain = settings.delivery.drainOrOverlap else { return defaultDrainLines }
     guard !settings.delivery.isAnycast else {
       return ["  drain     a node that has withdrawn answers for \(drain.readable) while the routers follow"]
     }

@@ -87,6 +87,7 @@ func `a probe's failure has the effect that its weight allows`(
         master    alpha, priority 200
         standby   beta, priority 100
         failback  never: the current master keeps the group (preempt: false)
+        drain     none, so every move resets connections: probe port may guard data that two hosts must not change at once
         hiccup    a master that is back within 3 s gets the group and keeps its connections
         probe     http: GET http://127.0.0.1:80/health, every 1 s
                   fails at once when its persistent connection breaks, within 2.1 s on errors, \

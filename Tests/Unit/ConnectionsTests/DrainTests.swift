@@ -2,6 +2,7 @@
 
 import Base
 import Connections
+import Settings
 import Testing
 
 @Suite("Connections during a drain")
@@ -43,6 +44,28 @@ struct DrainTests {
     #expect(alpha.hasClients(on: []) == nil)
     alpha.hasAddress = true
     #expect(alpha.hasClients(on: [vip]) == false)
+  }
+
+  @Test func `the default drain resets other ports at once on both sides, and the web's at its end`() {
+    var link = Delivery.Link()
+    link.defaultDrain = .on
+    alpha.tracker.configure(plan { $0.delivery = .link(link) })
+    let others: Set<Flow> = flows(5..<7, port: 5432)
+    alpha.open(others)
+    beta.tracker.follow([.forwarding([vip: [alpha.identity.id]], isDefault: true)], at: beta.now)
+    alpha.tracker.follow([.draining(virtual)], at: alpha.now)
+    #expect(count() == 3 && alpha.aborted.isEmpty)
+    beta.acquire()
+    alpha.seeOtherMaster()
+    pair.run(.milliseconds(100))
+    #expect(beta.tickled == others && Set(alpha.aborted.map(\.flow)) == others)
+    pair.run(.seconds(3))
+    #expect(count() == 3 && beta.tickled == others)
+    alpha.release()
+    alpha.seeOtherMaster()
+    stopForwarding(beta)
+    pair.run(.milliseconds(100))
+    #expect(beta.tickled == others.union(flows(0..<3)) && alpha.kernel.isEmpty)
   }
 
   @Test func `what is left at the deadline is reset on both sides`() {

@@ -121,6 +121,7 @@ private let otherLevels: [Event] = [
   timeout(after: .lateness), timeout(after: .silence(node: "beta")),
   .group("web", .movePending(nil)),
   .group("web", .drainEnded(.aborted("the lease is lost"), finished: 3, left: 1, after: .seconds(1))),
+  .group("web", .drainSkipped(cause: "beta does not forward", isDefault: true)),
 ]
 
 private let hostEvents: [HostEvent] = [

@@ -37,11 +37,11 @@ extension SmallCluster {
 
 extension SmallCluster.Host {
   fileprivate var ends: [DrainEnd] {
-    events.compactMap { if case .group(_, .drainEnded(let end, _, _, _)) = $0 { end } else { nil } }
+    events.compactMap { if case .group(_, .drainEnded(let end, _, _, _, _)) = $0 { end } else { nil } }
   }
 
   fileprivate var skips: [String] {
-    events.compactMap { if case .group(_, .drainSkipped(let cause)) = $0 { cause } else { nil } }
+    events.compactMap { if case .group(_, .drainSkipped(let cause, _)) = $0 { cause } else { nil } }
   }
 
   fileprivate var notified: [Hook] {
@@ -77,7 +77,7 @@ struct DrainTests {
     cluster[0].connections = 0
     cluster.run(for: .milliseconds(200))
     #expect(
-      cluster[0].events.contains { if case .group(_, .drainEnded(.finished, 5, 0, _)) = $0 { true } else { false } }
+      cluster[0].events.contains { if case .group(_, .drainEnded(.finished, 5, 0, _, _)) = $0 { true } else { false } }
     )
     #expect(cluster[0].did("closeGate", "removeAddresses") == ["closeGate", "removeAddresses"])
     #expect(cluster.status(of: 0)?.drain == nil && !cluster[0].node.lease.isRunning)

@@ -212,7 +212,7 @@ struct NodeTests {
     #expect(questions.map(\.group) == ["web", "web", "web", "web"])
     #expect(questions.map(\.node) == [nil, "a", nil, "a"])
     let targets = questions.map(\.specification.kind.target)
-    #expect(targets == ["127.0.0.1:80", "10.1.0.1:80", "127.0.0.1:81", "10.1.0.1:81"])
+    #expect(targets == ["127.0.0.1:8080", "10.1.0.1:8080", "127.0.0.1:81", "10.1.0.1:81"])
   }
 
   @Test("Whose findings count must be equal on all nodes")

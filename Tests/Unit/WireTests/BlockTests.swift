@@ -85,6 +85,8 @@ func `each flag of a record is one bit`(flag: WritableKeyPath<GroupRecord, Bool>
   let value: [UInt8] = drain + [1] + link
   #expect(try blocks(of: [record]) == block(1, plain + block(11, value)))
   #expect(try read(block(1, plain + block(11, value + [9]))) == [record])
+  record.drain?.isDefault = true
+  #expect(try blocks(of: [record]) == block(1, plain + block(76, value)))
   record.drain?.connections = 0
   record.drain?.links.append(DrainRecord.Link(address: IPAddress(v6: 7), mac: mac))
   #expect(try read(blocks(of: [record])) == [record])

@@ -8,7 +8,7 @@ import Testing
     [
       "announcement": { $0.announcement.count = 3 }, "virtualMAC": { $0.virtualMAC = .router(51) },
       "onConflict": { $0.onConflict = .yield }, "isDirectReturn": { $0.isDirectReturn = true },
-      "drain": { $0.drain = .seconds(30) },
+      "drain": { $0.drain = .seconds(30) }, "defaultDrain": { $0.defaultDrain = .off },
     ],
     { $0.groups[0].delivery = .link($1) }
   )

@@ -178,7 +178,7 @@ extension Group {
   /// otherwise removed.
   mutating func release(to successor: Int, cause: HandoverCause, _ pass: inout Pass) {
     let next: Mastership.AfterRelease = .handOver(to: successor, cause: cause)
-    let rules = drainRulesIfConfigured(pass.context)
+    let rules = drainRules(after: cause, pass.context)
     guard let operation = delivery.beginDrain(to: successor, cause: cause, rules, &pass) else {
       return release(next: next, &pass)
     }

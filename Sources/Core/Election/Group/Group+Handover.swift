@@ -156,11 +156,11 @@ extension Group {
   mutating func offer(to successor: Int, cause: HandoverCause, _ pass: inout Pass) -> RuleResult {
     if cause != .operator, waitForSlot(of: .handover, &pass) == .pending { return .settled }
     let hookTime: Duration = settings.hooks[.beforePromote]?.timeout ?? .zero
-    let timeout: Duration = hookTime + DeliveryState.preparationTime(settings.delivery)
+    let timeout: Duration = hookTime + DeliveryState.preparationTime(settings.delivery, after: cause)
     handovers.begin(Handover(.offer, with: successor, cause: cause, timeout: timeout, pass.context), &pass)
     // Discard the successor's answer to an earlier offer.
     peers[successor].record?.handover = .none
-    if settings.delivery.link?.drain != nil {
+    if settings.delivery.mayForward(after: cause) {
       pass.emit(.answerTransitProbes(settings.virtualAddresses, after: hookTime))
     }
     pass.journal(.group(settings.name, .handoverBegan(to: pass.context.names[successor], cause: cause)))

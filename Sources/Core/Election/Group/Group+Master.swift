@@ -158,7 +158,7 @@ extension Group {
         return offer(to: keeper, cause: cause, &pass)
       }
     }
-    let drainEnds: Instant? = delivery.endOfDrainTakenBack(drainRulesIfConfigured(pass.context))
+    let drainEnds: Instant? = delivery.endOfDrainTakenBack(drainRules(after: .shutdown, pass.context))
     if pass.wait(for: .drain, until: drainEnds) == .pending { return .settled }
     probes.recheck.hasWaited = ineligibility.isOfProbe
     if mayStay(though: ineligibility, pass.context) {

@@ -35,7 +35,7 @@ extension Group {
     if record.isAnycast, !context.isInMaintenance, case .keptThough = reason { record.reason = reason.code }
     record.votes = settings.safety == .quorum
     if !isMaster { record.hookEndedAt = hooks.endedAt }
-    let offer: DrainRules? = handover?.phase == .offer && isHolding ? drainRulesIfConfigured(context) : nil
+    let offer: DrainRules? = handover?.phase == .offer && isHolding ? drainRules(after: record.cause, context) : nil
     let receiver: String? = node.map { context.names[$0] }
     delivery.report(in: &record, to: receiver, offer: offer, at: context.now)
     if isMaster { record.recheck = probes.recheck.question }

@@ -68,7 +68,7 @@ extension Group {
       // The offer's deadline also bounds the wait for the kernel, since the other master announces nothing meanwhile.
       return handover.phase == .offer && handover.peer == master && (isHolding || context.now < handover.deadline)
     }
-    return isHolding && settings.delivery.link?.drain != nil && settings.hookTimeout == .zero
+    return isHolding && settings.delivery.mayForward(after: .hiccup) && settings.hookTimeout == .zero
       && peers[master].refusedUntil == nil && isLossless(master, context)
   }
 

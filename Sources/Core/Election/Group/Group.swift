@@ -214,9 +214,9 @@ package struct Group: Hashable, Codable, Sendable {
     )
   }
 
-  /// Returns the `DrainRules`, or nil for a group without `drain`, which does not need them for its own moves.
-  func drainRulesIfConfigured(_ context: Context) -> DrainRules? {
-    settings.delivery.drainOrOverlap == nil ? nil : drainRules(context)
+  /// Returns the `DrainRules` for this node's own move, or nil if a move with this cause never drains.
+  func drainRules(after cause: HandoverCause, _ context: Context) -> DrainRules? {
+    settings.delivery.mayDrain(after: cause) ? drainRules(context) : nil
   }
 
   /// How well routers can reach the group on a node, by default this one.

@@ -32,6 +32,12 @@ extension Node {
     updateAll(&turn) { $1.tellPeers() }
   }
 
+  /// A drill ends the default drain, before its client connects.
+  mutating func noteDrill(until end: Instant?, _ turn: inout Turn) {
+    health.noteDrill(until: end, at: turn.now)
+    update(groups.indices.filter { groups[$0].isDraining }, &turn)
+  }
+
   // MARK: Leaving
 
   mutating func leave(isHurried: Bool, _ turn: inout Turn) {

@@ -229,7 +229,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .handover(let request, let id, let target, let isForced):
       hand(id, over: target, request, isForced: isForced, &turn)
     case .endManualHandover(let id): update(id, &turn) { $0.endManualHandover(&$1) }
-    case .drill(let end): health.noteDrill(until: end, at: turn.now)
+    case .drill(let end): noteDrill(until: end, &turn)
     case .framesCounted(let count, let all): noteFrames(count, anywhere: all, at: turn.now)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)

@@ -23,6 +23,8 @@ package enum BlockType: UInt8, CaseIterable, Sendable {
   case arbiter = 10
   /// The sender's drain, or its wish for one.
   case drain = 11
+  /// Replaces `drain` for the default drain, so that a release without that default takes no part in it.
+  case defaultDrain = 76
   /// A hash of the group's addresses, where `addresses` cannot tell them exactly.
   case digest = 12
   /// The sender does not preempt, after a manual handover.

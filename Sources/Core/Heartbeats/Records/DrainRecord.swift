@@ -20,6 +20,8 @@ package struct DrainRecord: Hashable, Codable, Sendable {
   /// The connections that are left; nil until they have been counted. Less than `UInt32.max`.
   package var connections: UInt32?
   package var links: [Link]
+  /// Whether this is the default drain, which covers only the web's ports.
+  package var isDefault: Bool = false
 
   package static let mostLinks: Int = 8
 

@@ -2,17 +2,19 @@
 
 import Base
 import Election
+import Settings
 
 extension GroupEvent {
   /// What it says of its group, for people and for scripts; nil unless it is about a drain.
   var drainText: (sentence: String, fields: [String: String])? {
     switch self {
-    case .drainBegan(let to, let limit):
+    case .drainBegan(let to, let limit, let isDefault):
       (
-        "draining: open connections may finish here for \(limit.readable), new ones go to \(to)",
+        "draining: open connections\(isDefault ? " to \(DefaultDrain.portsText)" : "") may finish here for "
+          + "\(limit.readable), \(isDefault ? "others are reset, " : "")new ones go to \(to)",
         ["phase": "began", "to": to, "limitMilliseconds": "\(limit.nanoseconds / 1_000_000)"]
       )
-    case .drainEnded(let end, let finished, let left, let span):
+    case .drainEnded(let end, let finished, let left, let span, _):
       (
         end.sentence(finished: finished, left: left, after: span),
         [
@@ -20,9 +22,9 @@ extension GroupEvent {
           "tookMilliseconds": "\(span.nanoseconds / 1_000_000)",
         ]
       )
-    case .drainSkipped(let cause):
+    case .drainSkipped(let cause, _):
       ("cannot drain, so open connections are reset: \(cause)", ["phase": "skipped", "cause": cause])
-    case .forwardingFailed(let cause):
+    case .forwardingFailed(let cause, _):
       ("cannot pass connections on to the old master: \(cause)", ["phase": "failed", "cause": cause])
     default: nil
     }

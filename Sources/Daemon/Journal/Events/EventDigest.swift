@@ -64,7 +64,7 @@ extension Event {
     switch self {
     case .group(_, .transition(let from, let to, _, let reason)): "\(from) -> \(to): \(reason)"
     case .group(_, .masterSeen(let node, _)): "\(node) is master"
-    case .group(_, .drainEnded(let end, _, _, _)): "drain ended: \(end)"
+    case .group(_, .drainEnded(let end, _, _, _, _)): "drain ended: \(end)"
     case .group(_, .unknownHolder(let mac)): GroupReport.waiting(forHolder: mac.description, of: "GROUP")
     case .group(_, .vipUnanswered(let node, _)): "\(node) no longer answers pings of the VIP"
     case .group(_, .addressRepaired): "another program removed addresses; restored"

@@ -14,8 +14,7 @@ extension GroupEvent {
     case .transition(_, let to, _, _): to == .fault ? .warning : .notice
     case .handoverBegan, .masterSeen, .probeWeighs, .drainBegan: .info
     case .handoverFailed, .rivalSeen, .addressRepaired, .addressClaimed, .damped, .vacant, .heartbeatsBlocked,
-      .unknownHolder, .vipUnanswered, .promotionRefused, .kept, .termRefused, .addressesDropped, .failureFollows,
-      .drainSkipped, .forwardingFailed:
+      .unknownHolder, .vipUnanswered, .promotionRefused, .kept, .termRefused, .addressesDropped, .failureFollows:
       .warning
     case .addressesFailed: .error
     case .probeChanged(_, _, let isPassing, _): isPassing ? .info : .warning
@@ -24,7 +23,8 @@ extension GroupEvent {
     case .movePending(let move): move == nil ? .info : .warning
     case .rideThrough(_, let step): step == .final(.barred) ? .warning : .notice
     case .primary(let news): news.level
-    case .drainEnded(let end, _, _, _): end.isFailure ? .warning : .info
+    case .drainEnded(let end, _, _, _, let isDefault): end.isFailure && !isDefault ? .warning : .info
+    case .drainSkipped(_, let isDefault), .forwardingFailed(_, let isDefault): isDefault ? .info : .warning
     case .addressFault(_, let bar): bar == nil ? .info : .warning
     }
   }

@@ -11,8 +11,7 @@ extension RideThroughStep {
     case .began(let time):
       "the takeover is provisional for \(time.readable): connections to \(node) are held in case it returns"
     case .returned(let time):
-      "hiccup ridden through: \(node) has the group back\(time.map { " after \($0.readable)" } ?? ""), "
-        + "and its connections go on"
+      "hiccup ridden through: \(node) has the group back\(time.map { " after \($0.readable)" } ?? "")"
     case .cutOff(let time):
       "this node was cut off, and stood in for \(time.readable) where no client could reach it; \(node) has served all along"
     case .final(let cause): "the failover is final: \(cause.sentence(about: node))"

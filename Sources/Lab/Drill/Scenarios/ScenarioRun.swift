@@ -86,7 +86,10 @@ package struct ScenarioRun {
     let (client, answers) = try cluster.finish()
     let machine = try processors.stop()
     // Tickles wait until the move is final, and a client that missed the first answers another only half a second later.
-    if promisesResets, partition == nil, scenario.budget(interval: interval).takeovers != 0 {
+    // A failback drains these connections instead.
+    if promisesResets, partition == nil, scenario != .preemptiveReturn,
+      scenario.budget(interval: interval).takeovers != 0
+    {
       _ = MonotonicClock.wait(atMost: GroupSettings.defaultRideThrough + .seconds(1)) { waiting.haveAllEnded }
     }
 

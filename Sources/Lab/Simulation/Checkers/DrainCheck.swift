@@ -3,6 +3,7 @@
 // - Whatever happens, a draining host announces nothing, a drain ends in time, and no frame loops but for one known fault.
 // - Where nothing but planned moves has happened for a while, each connection has one host: its packets reach the one with its socket
 //   and no other, until it has been drained for the whole time. Only a host that stops without a successor may reset it earlier.
+//   With the default drain, that holds until the operator stops an agent or moves the group. All connections are to port 80.
 
 import Base
 import Election
@@ -28,8 +29,14 @@ final class DrainCheck {
   static func quiet(at interval: Duration) -> Duration { interval * 10 + .seconds(1) }
 
   func willApply(_ command: Command, _ world: World) {
+    let afterwards: Int64 = world.now + Self.quiet(at: world.intervals.upperBound).nanoseconds
     switch command {
-    case .calm: peaceBegins = world.now + Self.quiet(at: world.intervals.upperBound).nanoseconds
+    case .stop, .handover, .upgrade, .maintenance(_, true, _):
+      if peaceBegins != nil, world.plan.defaultDrain != nil { peaceBegins = afterwards }
+    default: break
+    }
+    switch command {
+    case .calm: peaceBegins = afterwards
     // A second one ends the drain.
     case .stop(let host) where world.hosts[host].agent?.node.isLeaving == true: peaceBegins = nil
     case .stop(let host):
@@ -80,7 +87,9 @@ final class DrainCheck {
     let host: SimulatedHost = world.hosts[place.host]
     // The time counts from the kernel's answer, by a clock that may be slow, and an agent may be late within its lease.
     let late: Duration = Timing(interval: world.intervals.upperBound).gateTime + host.kernel.delay.upperBound * 8
-    let longest: Duration = (world.scenario.plan.drain ?? .zero).scaled(by: 1.06) + late + .milliseconds(100)
+    let isDefault: Bool = world.scenario.plan.drain == nil || world.plan.defaultDrain != nil
+    let time: Duration = max(world.scenario.plan.drain ?? .zero, isDefault ? DefaultDrain.time : .zero)
+    let longest: Duration = time.scaled(by: 1.06) + late + .milliseconds(100)
     let end: Int64 = max(since, host.wokeAt, host.kernel.silentUntil) + longest.nanoseconds
     if since == world.now { world.queue.schedule(.look, at: end + 1) }
     guard world.now > end else { return }
@@ -125,10 +134,14 @@ final class DrainCheck {
   }
 
   private func isProtected(_ connection: ClientConnection, _ world: World) -> Bool {
-    guard let peaceBegins, connection.began >= peaceBegins, let drain = world.plan.drain, world.plan.isDrainOn else {
-      return false
-    }
+    guard let peaceBegins, connection.began >= peaceBegins, let drain = promisedTime(world) else { return false }
     return drainedSince[connection.number].map { world.now - $0 < drain.scaled(by: 0.98).nanoseconds } ?? true
+  }
+
+  /// A master in maintenance moves the group as soon as it has a successor, and the default drain does not cover that.
+  private func promisedTime(_ world: World) -> Duration? {
+    if let drain = world.plan.drain, world.plan.isDrainOn { return drain }
+    return world.hosts.contains { $0.agent?.node.maintenance.isOn == true } ? nil : world.plan.defaultDrain
   }
 
   private func describe(_ connection: ClientConnection) -> String {

@@ -6,7 +6,7 @@ import Election
 extension World {
   /// Only where there are drains, so that other histories have no more inputs than they need.
   func reportHardwareAddresses(of host: Int) {
-    guard scenario.plan.drain != nil else { return }
+    guard scenario.plan.mayDrain else { return }
     let mac: HardwareAddress = ForwardingTables.mac(of: host)
     give(.input(.hardwareAddresses(["eth0": mac, "eth1": mac])), to: host)
   }
@@ -82,7 +82,7 @@ extension World {
         clients.neighbours[address] = host
       }
     }
-    if scenario.plan.drain != nil { lookAtConnections() }
+    if scenario.plan.mayDrain { lookAtConnections() }
     judge.look(self)
   }
 }

@@ -25,6 +25,8 @@ struct ForwardingTables {
     }
   }
 
+  var isDefault: Bool { tables.values.allSatisfy(\.forwarding.isDefault) }
+
   /// A host's MAC address, which is the same on all of its links.
   static func mac(of host: Int) -> HardwareAddress { HardwareAddress(virtualRouter: UInt8(host), .v4) }
 

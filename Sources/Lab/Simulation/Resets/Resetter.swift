@@ -58,7 +58,10 @@ final class Resetter {
       tracker.meet(agent.node.sessions, agent.node.settings)
     }
     let former: [IPAddress: Set<WireID>] = exchange(&forwarding, with: world.hosts[host].forwarder.nodes)
-    if former != forwarding { notices.append(.forwarding(former.mapValues { _ in [] }.merging(forwarding) { $1 })) }
+    if former != forwarding {
+      let nodes: [IPAddress: Set<WireID>] = former.mapValues { _ in [] }.merging(forwarding) { $1 }
+      notices.append(.forwarding(nodes, isDefault: world.hosts[host].forwarder.isDefault))
+    }
     tracker.follow(exchange(&notices, with: []), at: now)
     if isLeaving { tracker.leave(self) }
     runsAt = .max

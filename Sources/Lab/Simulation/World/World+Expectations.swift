@@ -7,7 +7,8 @@ extension World {
   /// Runs until something has been so for a few intervals on end.
   func wait(for expectation: Command.Expectation, within span: Duration) {
     // A stop may wait for a drain, and the group drains once more when it returns.
-    let drains: Duration = expectation.isSettled ? (plan.drain ?? .zero) * 2 : .zero
+    let failback: Duration = clients.connections.isEmpty ? .zero : plan.defaultDrain ?? .zero
+    let drains: Duration = expectation.isSettled ? (plan.drain ?? .zero) * 2 + failback : .zero
     var end = now + (span + drains).nanoseconds
     let latest = end + (CoolDown.longest + span).nanoseconds
     let start: Int64 = end

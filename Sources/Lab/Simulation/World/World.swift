@@ -173,7 +173,7 @@ package final class World {
     expireAddresses()
     if scenario.plan.isRouted { checks.anycast.look(self) }
     checks.answers.look(self)
-    if scenario.plan.drain != nil { lookAtConnections() }
+    if scenario.plan.mayDrain { lookAtConnections() }
     if scenario.plan.isRouted { lookAtRoutes() }
     judge.look(self)
   }

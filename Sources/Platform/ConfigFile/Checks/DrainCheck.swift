@@ -11,7 +11,9 @@ struct DrainCheck {
   func check() {
     for group in draft.groups {
       guard let drain = group.drain else { continue }
-      for (cause, wayOut) in obstacles(in: group) {
+      let brevity: [(cause: String, wayOut: String)] =
+        drain.value < .seconds(1) ? [("it is shorter than 1s", "write at least `1s`, or `0s` for no drain")] : []
+      for (cause, wayOut) in brevity + obstacles(in: group) {
         diagnostics.error(at: drain.position, "`drain` in group \(quoted(group.name.value)): \(cause)", wayOut)
       }
       for virtual in group.virtualAddresses where virtual.value.address.isLinkLocal {

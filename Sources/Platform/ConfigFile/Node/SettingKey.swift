@@ -83,7 +83,7 @@ extension SettingKey where Whole == GroupSettings {
       Self(GroupKey.availabilityTarget, \.availabilityTarget),
       Self(GroupKey.mode, \.delivery.isAnycast),
       Self(GroupKey.bgp, \.delivery.bgp),
-      Self(GroupKey.drain, \.delivery.drainOrOverlap),
+      Self(GroupKey.drain, \.delivery.writtenDrain),
       Self(GroupKey.provider, \.delivery.provider),
       Self(GroupKey.healthPort, \.delivery.healthPort),
       Self(GroupKey.announce, \.delivery.announcement),

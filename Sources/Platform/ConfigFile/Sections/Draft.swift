@@ -122,7 +122,9 @@ struct DraftGroup {
   var announcement: Located<AnnouncementSettings>?
   var traits: GroupTraits
   var resetsConnections: Bool
+  /// Nil for `drain: 0s`, which sets `isDrainOff`.
   var drain: Located<Duration>?
+  var isDrainOff: Bool = false
   var rideThrough: Located<Duration>?
   var healthPort: Located<UInt16>?
   var provider: DraftProvider?

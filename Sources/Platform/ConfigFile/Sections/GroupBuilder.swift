@@ -45,6 +45,7 @@ struct GroupBuilder {
     let isHarmless = settings.mayMoveTwice && settings.obstacleToRideThrough(isGated: draft.gate) == nil
     settings.rideThrough = group.rideThrough?.value ?? (isHarmless ? GroupSettings.defaultRideThrough : .zero)
     settings.isRideThroughDefault = group.rideThrough == nil
+    settings.applyDefaultDrain(isGated: draft.gate)
     return settings
   }
 }
@@ -64,6 +65,13 @@ extension Draft {
 }
 
 extension GroupSettings {
+  fileprivate mutating func applyDefaultDrain(isGated: Bool) {
+    guard var link = delivery.link, link.drain == nil, probesWebPort, obstacleToDefaultDrain(isGated: isGated) == nil
+    else { return }
+    link.defaultDrain = .on
+    delivery = .link(link)
+  }
+
   /// A group that needs a role does not stay with a server that has lost it, and priorities do not choose between primaries.
   fileprivate mutating func applyRoleDefaults(_ group: DraftGroup) {
     guard supports(.preemption), probes.need(under: rule, \.asksRole) else { return }

@@ -27,7 +27,11 @@ extension Reader where Value == DraftGroup {
       let isDirectReturn: Bool = map.optional(GroupKey.directReturn, .bool) ?? false
       let mode = ModeKeys(map)
       let traits = GroupTraits(map, electionProtocol?.value, mode, isDirectReturn: isDirectReturn)
-      traits.rejectKeys(in: map)
+      let drain: Located<Duration>? = map.located(
+        GroupKey.drain,
+        .duration(in: .zero ... .seconds(3_600), sensible: .seconds(1) ... .seconds(3_600))
+      )
+      traits.rejectKeys(in: map, isDrainOff: drain?.value == .zero)
       let provider: DraftProvider? = .read(from: map)
       if traits.isInCloud, !map.has(GroupKey.virtualAddresses) { traits.rejectKeysWithoutAddresses(in: map) }
       return DraftGroup(
@@ -62,7 +66,8 @@ extension Reader where Value == DraftGroup {
         announcement: map.located(GroupKey.announce, .announcement),
         traits: traits,
         resetsConnections: resetsConnections(map, traits),
-        drain: map.located(GroupKey.drain, .duration(in: .seconds(1) ... .seconds(3_600))),
+        drain: drain?.value == .zero ? nil : drain,
+        isDrainOff: drain?.value == .zero,
         rideThrough: map.located(GroupKey.rideThrough, .duration(in: .zero ... .seconds(60))),
         healthPort: map.located(GroupKey.healthPort, .healthPort),
         provider: provider,

@@ -40,13 +40,15 @@ struct GroupTraits {
     all.lazy.compactMap { trait in trait.obstacle(to: capability).map { (trait, $0) } }.first
   }
 
-  func rejectKeys(in map: MappingReader) {
+  func rejectKeys(in map: MappingReader, isDrainOff: Bool) {
     for (key, capability) in Self.keys {
       // `direct-return` allows its keys with the value `false`, so their readers refuse the other values.
       guard let (trait, cause) = obstacle(to: capability), trait != .directReturn else { continue }
       map.reject([key], because: cause, (trait == .vrrp ? Self.waysOutOfVRRP[capability] : nil) ?? "remove it")
     }
-    if case (.provider, let cause)? = obstacle(to: .drain) { map.reject([GroupKey.drain], because: cause, "remove it") }
+    if !isDrainOff, case (.provider, let cause)? = obstacle(to: .drain) {
+      map.reject([GroupKey.drain], because: cause, "remove it")
+    }
     guard let routed = all.first(where: { $0 == .anycast || $0 == .bgp }) else { return }
     for trait in all { reject(trait, beside: "`\(routed.rawValue)`", in: map) }
   }
@@ -108,6 +110,7 @@ extension DraftGroup {
     }
     var link = Delivery.Link(announcement: announcement, isDirectReturn: isDirectReturn)
     (link.virtualMAC, link.onConflict, link.drain) = (settledVirtualMAC, onConflict, drain?.value)
+    if isDrainOff { link.defaultDrain = .off }
     return .link(link)
   }
 }

@@ -89,7 +89,7 @@ struct ForwardingChanges {
         table.create(chain: link.copying, &batch)
       }
       for family in ForwardingFamily.both {
-        table.append(link.sortingRules(family, features), to: link.sorting(family.family), &batch)
+        table.append(link.sortingRules(family, ports: plan.ports, features), to: link.sorting(family.family), &batch)
       }
       table.append(link.passingRules, to: link.passing, &batch)
       table.append(link.copyingRules, to: link.copying, &batch)

@@ -53,6 +53,8 @@ package struct ForwardingPlan: Hashable, Sendable {
   package var sideLinks: [Link] = []
   /// Ports that are served here from the start: those of virtual services.
   package var exempt: [Port]
+  /// The only ports that are forwarded; nil for all.
+  package var ports: [UInt16]?
   /// After this time the kernel stops forwarding by itself.
   package var lifetime: Duration
 

@@ -15,6 +15,7 @@
 //         ip frag-off & 8191 != 0 meta l4proto tcp goto copying2
 //         icmp type destination-unreachable @th,136,8 0x6 goto copying2
 //         meta l4proto != tcp accept
+//         tcp dport != 80 tcp dport != 443 accept    # only if the plan has `ports`
 //         ip daddr . tcp dport @exempt4 accept
 //         tcp flags syn / syn,ack add @own4 { ip saddr . tcp sport . ip daddr . tcp dport } accept
 //         tcp flags syn / syn,ack add @full { meta protocol } accept
@@ -106,10 +107,16 @@ struct ForwardingLink {
   }
 
   /// Tells this host's connections from older ones.
-  func sortingRules(_ family: ForwardingFamily, _ features: ForwardingFeatures) -> [[NetfilterExpression]] {
+  func sortingRules(_ family: ForwardingFamily, ports: [UInt16]?, _ features: ForwardingFeatures)
+    -> [[NetfilterExpression]]
+  {
     // Protocol matches are repeated, because nft(8) needs them to decode the headers when listing.
     let tcp: [NetfilterExpression] = family.matches + .isTCP
     let syn: [NetfilterExpression] = tcp + ForwardingFamily.isSYN(orAnswer: !features.hasEgressHook)
+    let others: [[NetfilterExpression]] = (ports ?? []).map { (port: UInt16) -> [NetfilterExpression] in
+      [.transport(2, count: 2), .compare(NFT_CMP_NEQ, bytes(of: port.bigEndian))]
+    }
+    let isOtherPort: [[NetfilterExpression]] = [tcp] + others + [[.accept]]
     let rules: [[[NetfilterExpression]]] = [
       [[.meta(NFT_META_PROTOCOL), .lookup(ForwardingFamily.alive, isMember: false), .accept]],
       [[.meta(NFT_META_PROTOCOL), .lookup(ForwardingFamily.full, isMember: true), .accept]],
@@ -117,12 +124,13 @@ struct ForwardingLink {
       [family.matches, family.isLaterFragment, .isTCP, [.goTo(copying)]],
       [family.matches, .isTCPError(family.family), [.goTo(copying)]],
       [.meta(NFT_META_L4PROTO, NFT_CMP_NEQ, UInt8(IPPROTO_TCP)), [.accept]],
+      ports == nil ? [] : isOtherPort,
       [tcp, family.port, [.lookup(family.exempt, isMember: true), .accept]],
       [syn, family.connection, [.add(family.own), .accept]],
       [syn, [.meta(NFT_META_PROTOCOL), .add(ForwardingFamily.full), .accept]],
       [tcp, family.connection, [.lookup(family.own, isMember: false), .goTo(passing)]],
     ]
-    return rules.map { Array($0.joined()) }
+    return rules.filter { !$0.isEmpty }.map { Array($0.joined()) }
   }
 
   /// Sends the frame to the next hop.

@@ -55,7 +55,8 @@ extension NodeView {
     for group in status.groups {
       let hooks: [HookReport] = group.hooks ?? []
       let runsHook: Bool = hooks.contains { $0.runningSince != nil || $0.waiting > 0 }
-      let drain: DrainingReport? = group.member(status.node)?.draining
+      // The default drain is not waited for, since marking the drill ends it.
+      let drain: DrainingReport? = group.drainMilliseconds == 0 ? nil : group.member(status.node)?.draining
       groups[group.name] = Group(
         isMaster: group.state == .master,
         term: group.term,

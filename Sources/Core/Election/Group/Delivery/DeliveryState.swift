@@ -89,8 +89,8 @@ struct DeliveryState: Hashable, Codable, Sendable {
     guard let planned, rules.isReached(beside: successor) else {
       if cause != .probe, cause != .unrouted {
         let why: String = planned == nil ? rules.whyNoneIsPlanned : rules.whyNothingIsForwarded(by: successor)
-        pass.journal(.group(rules.settings.name, .drainSkipped(cause: why)))
-        drainLoss = RecentDrainLoss(connections: nil, cause: why, after: cause, at: pass.now)
+        pass.journal(.group(rules.settings.name, .drainSkipped(cause: why, isDefault: rules.isDefault)))
+        if !rules.isDefault { drainLoss = RecentDrainLoss(connections: nil, cause: why, after: cause, at: pass.now) }
       }
       return nil
     }
@@ -110,8 +110,9 @@ struct DeliveryState: Hashable, Codable, Sendable {
   /// gate.
   mutating func handedOver(to successor: String, _ settings: GroupSettings, _ pass: inout Pass) {
     drain?.stage = .running
-    guard let status = drain?.status else { return pass.emit(.closeGate(settings.virtualAddresses)) }
-    pass.journal(.group(settings.name, .drainBegan(to: successor, limit: status.deadline - status.since)))
+    guard let drain else { return pass.emit(.closeGate(settings.virtualAddresses)) }
+    let limit: Duration = drain.deadline - drain.status.since
+    pass.journal(.group(settings.name, .drainBegan(to: successor, limit: limit, isDefault: drain.isDefault)))
   }
 
   /// Advances the drain and the forwarding to draining nodes, and ends them when they are finished or time out.
@@ -227,8 +228,8 @@ struct DeliveryState: Hashable, Codable, Sendable {
   // MARK: The successor
 
   /// Returns the extra time that a handover offer allows for the successor to set up forwarding for a drain.
-  static func preparationTime(_ delivery: Delivery) -> Duration {
-    delivery.drainOrOverlap == nil ? .zero : Forwarder.timeout
+  static func preparationTime(_ delivery: Delivery, after cause: HandoverCause) -> Duration {
+    delivery.mayDrain(after: cause) ? Forwarder.timeout : .zero
   }
 
   /// Whether the gate must be open while the VIPs are being added. A macvlan sends an MLD report for a new IPv6
@@ -250,7 +251,7 @@ struct DeliveryState: Hashable, Codable, Sendable {
   mutating func forwardingChanged(operation: UInt64?, failure: String?, _ rules: DrainRules, _ pass: inout Pass) {
     if let operation, !forwarder.hear(operation: operation) { return }
     guard let failure, !forwarder.chain.isEmpty else { return }
-    pass.journal(.group(rules.settings.name, .forwardingFailed(cause: failure)))
+    pass.journal(.group(rules.settings.name, .forwardingFailed(cause: failure, isDefault: forwarder.isDefault)))
     forwarder.noteFault(failure)
     // Without forwarding, this host would reset the connections of nodes that began to drain earlier. So it ends its
     // own drain, and the master then forwards to those nodes directly.
@@ -270,7 +271,9 @@ struct DeliveryState: Hashable, Codable, Sendable {
   private static let reloaded: DrainEnd = .aborted("the group was changed by a reload")
 
   mutating func reconfigure(_ id: WireID, from old: GroupSettings, to new: GroupSettings, _ pass: inout Pass) {
-    if old.delivery.isRouted != new.delivery.isRouted { endDrain(Self.reloaded, of: id, new, &pass) }
+    if old.delivery.isRouted != new.delivery.isRouted || old.delivery.drainsByDefault != new.delivery.drainsByDefault {
+      endDrain(Self.reloaded, of: id, new, &pass)
+    }
     if old != new { announcer.outdate() }
   }
 

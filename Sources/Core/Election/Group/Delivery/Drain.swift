@@ -27,6 +27,7 @@ struct Drain: Hashable, Codable, Sendable {
   /// The term in which this node was master.
   let term: UInt64
   private let cause: HandoverCause
+  let isDefault: Bool
   /// The VIPs to remove when the drain ends. `kept` lists those that are actually on this host.
   var addresses: [VirtualAddress]
   let kept: [VirtualAddress]
@@ -52,6 +53,7 @@ struct Drain: Hashable, Codable, Sendable {
   ) {
     (self.term, addresses, self.kept, self.links) = (term, settings.virtualAddresses, kept, links)
     (self.cause, since, self.deadline, census) = (cause, now, deadline, ConnectionCensus(at: now))
+    isDefault = settings.delivery.drainsByDefault
   }
 
   var isUnderLease: Bool { lapse != .suspended }
@@ -91,12 +93,16 @@ struct Drain: Hashable, Codable, Sendable {
   /// Returns the drain as heartbeats report it; nil once the VIPs are being removed.
   func record(at now: Instant) -> DrainRecord? {
     if case .removing = stage { return nil }
-    return DrainRecord(term: term, left: deadline - now, connections: connections, links: links)
+    var record = DrainRecord(term: term, left: deadline - now, connections: connections, links: links)
+    record.isDefault = isDefault
+    return record
   }
 
-  /// Returns a report of the connections that are reset if the drain ends now; nil if none is left.
+  /// Returns a report of the connections that are reset if the drain ends now; nil if none is left. No command waits
+  /// for the default drain.
   func loss(by end: DrainEnd, at now: Instant) -> RecentDrainLoss? {
-    connections == 0 ? nil : RecentDrainLoss(connections: connections, cause: end.description, after: cause, at: now)
+    guard connections != 0, !isDefault else { return nil }
+    return RecentDrainLoss(connections: connections, cause: end.description, after: cause, at: now)
   }
 
   private var connections: UInt32? { census.left.map { min(UInt32(clamping: $0), .max - 1) } }
@@ -104,7 +110,11 @@ struct Drain: Hashable, Codable, Sendable {
   var status: DrainStatus { DrainStatus(since: since, deadline: deadline, connections: census.left) }
 
   func event(of end: DrainEnd, in group: String, at now: Instant) -> Event {
-    .group(group, .drainEnded(end, finished: census.finished, left: census.left ?? 0, after: now - since))
+    let left: Int = census.left ?? 0
+    return .group(
+      group,
+      .drainEnded(end, finished: census.finished, left: left, after: now - since, isDefault: isDefault)
+    )
   }
 }
 

@@ -19,7 +19,8 @@ struct DrainRules {
   let isSuperseded: Bool
   let unfitness: Ineligibility?
 
-  var time: Duration? { settings.delivery.drainOrOverlap }
+  var isDefault: Bool { settings.delivery.drainsByDefault }
+  var time: Duration? { isDefault ? DefaultDrain.time : settings.delivery.drainOrOverlap }
 
   /// Whether the group uses BGP, where routers still deliver to the old master and the successor forwards nothing.
   var isOverlap: Bool { settings.delivery.isRouted }
@@ -33,10 +34,19 @@ struct DrainRules {
     if isSuperseded { return "its database is superseded" }
     if !context.isGated { return "this host has no gate" }
     if context.isHurried { return "the agent was asked to stop a second time" }
+    if isDefault, let action = operatorAction { return action }
     if isOverlap, context.routedFamilies.isEmpty { return "this host has no BGP session" }
     guard let unfitness else { return nil }
     if case .heldElsewhere = unfitness { return unfitness.description }
     return unfitness.isFault ? unfitness.description : nil
+  }
+
+  /// The operator does not wait for a drain that nobody has asked for. A drill would have to, since its client cannot
+  /// reach the master from a host that still has the VIPs.
+  private var operatorAction: String? {
+    if context.isLeaving { return HandoverCause.shutdown.description }
+    if context.isInMaintenance { return HandoverCause.maintenance.description }
+    return context.isDrilled ? "a drill is running" : nil
   }
 
   /// Why this draining node cannot take the group back while there is no master; nil if it can, and peers wait for it.
@@ -64,7 +74,19 @@ struct DrainRules {
 
   func whyNothingIsForwarded(by successor: Int) -> String {
     let name: String = context.names[successor]
-    let detail: String = peers[successor].record?.forwardingFault.map { ": \($0.text)" } ?? "; see the log on \(name)"
+    let unknown: String = isDefault ? "" : "; see the log on \(name)"
+    let detail: String = peers[successor].record?.forwardingFault.map { ": \($0.text)" } ?? unknown
     return "\(name) cannot forward to \(context.names[context.here])\(detail)"
   }
+}
+
+extension Delivery {
+  /// Whether a handover with this cause involves `DrainRules`. The default drain is only for the moves that Baton makes
+  /// although nothing is wrong with the master.
+  func mayDrain(after cause: HandoverCause) -> Bool {
+    drainsByDefault ? cause == .preempted || cause == .hiccup : drainOrOverlap != nil
+  }
+
+  /// Whether the successor in such a handover forwards packets to the old master.
+  func mayForward(after cause: HandoverCause) -> Bool { link != nil && mayDrain(after: cause) }
 }

@@ -8,6 +8,8 @@ import Heartbeats
 struct Forwarder: Hashable, Codable, Sendable {
   /// The draining nodes to which the kernel was last told to forward, newest first.
   private(set) var chain: [Forwarding.Hop] = []
+  /// Whether all of those nodes have the default drain.
+  private(set) var isDefault: Bool = false
   private var addresses: [VirtualAddress] = []
   private var preparation: Preparation?
   /// The number of the operation that set up the current chain. Failures of earlier operations are ignored.
@@ -61,10 +63,14 @@ struct Forwarder: Hashable, Codable, Sendable {
     guard !hasBegun(for: name) else { return preparation?.until }
     guard rules.allowsTwoHosts, !rules.isOverlap, rules.peers[offerer].record?.handover == .offer else { return nil }
     let hops: [Forwarding.Hop] = Self.hops(to: rules.servable, offerer: offerer, rules.peers, pass.context)
-    guard !hops.isEmpty else { return nil }
+    let offered: DrainRecord? = rules.peers[offerer].record?.drain
+    let older: [DrainRecord] = rules.peers.drainers(pass.context).compactMap { rules.peers[$0].record?.drain }
+    // An older default drain ends instead of delaying a move that does not drain itself.
+    guard !hops.isEmpty, offered != nil || !older.allSatisfy(\.isDefault) else { return nil }
+    isDefault = offered?.isDefault == true && older.allSatisfy(\.isDefault)
     (chain, addresses, firstOperation) = (hops, rules.servable, pass.nextOperation())
     preparation = Preparation(offerer: name, until: pass.now + Self.timeout)
-    let forwarding = Forwarding(addresses: addresses, chain: chain, isFresh: true)
+    let forwarding = Forwarding(addresses: addresses, chain: chain, isFresh: true, isDefault: isDefault)
     pass.emit(.forward(group: rules.id, operation: firstOperation, forwarding))
     return preparation?.until
   }
@@ -167,7 +173,7 @@ struct Forwarder: Hashable, Codable, Sendable {
   private mutating func change(to new: [Forwarding.Hop], _ operation: UInt64, of group: WireID, _ pass: inout Pass) {
     guard !new.isEmpty else { return stop(group, &pass) }
     chain = new
-    let forwarding = Forwarding(addresses: addresses, chain: new, isFresh: false)
+    let forwarding = Forwarding(addresses: addresses, chain: new, isFresh: false, isDefault: isDefault)
     pass.emit(.forward(group: group, operation: operation, forwarding))
     pass.tellPeers()
   }

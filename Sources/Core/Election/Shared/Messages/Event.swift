@@ -43,15 +43,16 @@ package enum GroupEvent: Hashable, Sendable {
   case handoverBegan(to: String, cause: HandoverCause)
   /// A handover that this node began has failed, so the group has not moved.
   case handoverFailed(to: String, cause: String)
-  /// The group was handed over, and its open connections have `limit` to finish on this host.
-  case drainBegan(to: String, limit: Duration)
+  /// The group was handed over, and its open connections have `limit` to finish on this host. Here and in the next
+  /// three cases, `isDefault` marks the default drain, whose failure is no warning since nobody has asked for it.
+  case drainBegan(to: String, limit: Duration, isDefault: Bool = false)
   /// The drain has ended. `finished` and `left` are the numbers of connections at the last count. Those left are reset
   /// unless this node took the group back.
-  case drainEnded(DrainEnd, finished: Int, left: Int, after: Duration)
-  /// A group that has `drain` configured is handed over without draining, so its connections are reset.
-  case drainSkipped(cause: String)
+  case drainEnded(DrainEnd, finished: Int, left: Int, after: Duration, isDefault: Bool = false)
+  /// A group that should drain is handed over without draining, so its connections are reset.
+  case drainSkipped(cause: String, isDefault: Bool = false)
   /// Forwarding to draining nodes could not be set up, or has stopped working.
-  case forwardingFailed(cause: String)
+  case forwardingFailed(cause: String, isDefault: Bool = false)
   /// A provisional takeover (ride-through) has begun or ended. `node` is the old master.
   case rideThrough(node: String, RideThroughStep)
   /// This node stays master although it is ineligible, because no live node is eligible.

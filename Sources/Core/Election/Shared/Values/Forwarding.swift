@@ -24,9 +24,11 @@ package struct Forwarding: Hashable, Codable, Sendable {
   /// Whether the forwarding prepares a promotion. If so, the hops must answer on the link, and the set of local
   /// connections is rebuilt from those that are open. Otherwise only the chain changes.
   package let isFresh: Bool
+  /// Whether all hops have the default drain, so that only the web's ports are forwarded, and only on the VIPs' links.
+  package let isDefault: Bool
 
-  package init(addresses: [VirtualAddress], chain: [Hop], isFresh: Bool) {
-    (self.addresses, self.chain, self.isFresh) = (addresses, chain, isFresh)
+  package init(addresses: [VirtualAddress], chain: [Hop], isFresh: Bool, isDefault: Bool = false) {
+    (self.addresses, self.chain, self.isFresh, self.isDefault) = (addresses, chain, isFresh, isDefault)
   }
 
   /// Returns the MAC addresses of the hops on one interface, in forwarding order.

@@ -59,7 +59,7 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
   func follow(_ effect: Effect) {
     if let notice = ConnectionNotice(effect) {
       post { $0.notices.append(notice) }
-    } else if case .journal(.group(let group, .drainEnded(_, let finished, _, _))) = effect {
+    } else if case .journal(.group(let group, .drainEnded(_, let finished, _, _, _))) = effect {
       post { $0.drained[group, default: 0] += UInt64(clamping: finished) }
     } else if effect.changesPeers {
       noteChange()
@@ -70,7 +70,9 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
   func noteChange() { post { $0.hasChanged = true } }
 
   /// Tells the tracker to which draining nodes the kernel forwards each VIP's packets.
-  func noteForwarding(_ nodes: [IPAddress: Set<WireID>]) { post { $0.notices.append(.forwarding(nodes)) } }
+  func noteForwarding(_ nodes: [IPAddress: Set<WireID>], isDefault: Bool) {
+    post { $0.notices.append(.forwarding(nodes, isDefault: isDefault)) }
+  }
 
   /// Tells the tracker whether the cloud is known to route these VIPs to this host.
   func notePlacement(of addresses: [IPAddress], isConfirmed: Bool) {

@@ -31,6 +31,9 @@ struct ForwardingLayout: Sendable {
       let isShared: Bool = !shared.isDisjoint(with: interface.names)
       if let link = plan.links.first(where: { interface.names.contains($0.interface) }) {
         inlets[link.interface, default: []] += ports
+      } else if plan.ports != nil {
+        // The default drain has not tested this network. Its clients are reset, since they might hang if forwarded.
+        continue
       } else if hasOneHop, let hop = heard.first(where: known.contains) ?? heard.first {
         // The old master gets the packets where it got them before, as its reverse path filter and firewall expect.
         var link = ForwardingPlan.Link(interface: name, addresses: [], hops: [hop])

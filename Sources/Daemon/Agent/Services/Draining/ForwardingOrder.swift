@@ -11,6 +11,7 @@ struct ForwardingOrder: Sendable {
   let cluster: String
   let plan: ForwardingPlan
   let isFresh: Bool
+  let isDefault: Bool
   /// The VIPs whose connections on this host must not be forwarded.
   let kept: Set<IPAddress>
   /// The reachability checks that must pass before forwarding begins.
@@ -56,17 +57,22 @@ struct ForwardingOrder: Sendable {
       for address in addresses { nodes[address] = Set(hops.map { WireID(name: $0.node) }) }
       // The check is skipped on an interface that cannot be pinged on, since the kernel refuses to forward there.
       guard forwarding.isFresh, let port = ports[interface] else { continue }
-      checks += hops.compactMap { Self.check($0, on: interface, port, for: addresses, settings) }
+      // The default drain leaves the first hop to the transit check, which gives up sooner.
+      let checked: [Forwarding.Hop] = hops.filter { !forwarding.isDefault || $0 != forwarding.chain.first }
+      checks += checked.compactMap { Self.check($0, on: interface, port, for: addresses, settings) }
       // The first hop is the node that offers the group, and only that one answers.
       if let hop = forwarding.chain.first, let mac = hop.macs[interface] {
-        transits.append(TransitCheck(node: hop.node, at: mac, on: interface, port, vips: addresses))
+        transits.append(
+          TransitCheck(node: hop.node, at: mac, on: interface, port, vips: addresses, isDefault: forwarding.isDefault)
+        )
       }
     }
     let exempt: [ForwardingPlan.Port] = (group?.services ?? []).flatMap(\.traffic).compactMap { traffic in
       if case .port(let port, let address, .tcp) = traffic { .init(address: address, port: port) } else { nil }
     }
-    plan = ForwardingPlan(group: group?.name ?? "\(id)", links: links, exempt: exempt, lifetime: Self.lifetime)
-    self.transits = transits
+    var plan = ForwardingPlan(group: group?.name ?? "\(id)", links: links, exempt: exempt, lifetime: Self.lifetime)
+    if forwarding.isDefault { plan.ports = DefaultDrain.ports }
+    (self.plan, self.transits, isDefault) = (plan, transits, forwarding.isDefault)
     shared = forwarding.isFresh ? Set(settings.groups.flatMap(\.virtualAddresses).map(\.interface)) : []
     (self.group, cluster, isFresh) = (id, settings.cluster, forwarding.isFresh)
     (self.checks, self.nodes, kept) = (checks, nodes, hasConnections ? Set(nodes.keys) : [])

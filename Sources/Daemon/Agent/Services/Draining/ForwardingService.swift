@@ -1,5 +1,5 @@
 // Forwards packets to draining nodes. Checking a node and listing sockets are slow, and must not delay a heartbeat or
-// another group's move, so they run on a separate thread, which only a host with `drain` starts.
+// another group's move, so they run on a separate thread, which starts with the first drain.
 
 import Base
 import Connections
@@ -77,7 +77,8 @@ final class ForwardingService: Sendable {
         let former: Running? = state.running[order.group]
         state.running[order.group] = Running(order: order, layout: layout, driver: driver, renewedAt: BootClock.now)
         connections.noteForwarding(
-          order.nodes.merging(former?.order.nodes.mapValues { _ in [] } ?? [:]) { new, _ in new }
+          order.nodes.merging(former?.order.nodes.mapValues { _ in [] } ?? [:]) { new, _ in new },
+          isDefault: order.isDefault
         )
         if !exchange(&state.isWatching, with: true) { watch(in: Self.pace.interval, on: driver.eventLoop) }
       } catch {
@@ -98,7 +99,7 @@ final class ForwardingService: Sendable {
       } catch {
         journal.warn("\(error): clients of \(order.plan.group) may hang for \(ForwardingOrder.lifetime.readable)")
       }
-      connections.noteForwarding(order.nodes.mapValues { _ in [] })
+      connections.noteForwarding(order.nodes.mapValues { _ in [] }, isDefault: order.isDefault)
     }
   }
 

@@ -23,6 +23,7 @@ final class HostDrains: HostService {
   private var links: [Int32: Link] = [:]
   /// The interfaces of all groups that are or were configured to drain, since a reload does not end a drain.
   private var interfaces: Set<String> = []
+  private var hasRehearsed: Bool = false
   /// The MAC addresses last reported to the node, by interface.
   private var hardwareAddresses: [String: HardwareAddress] = [:]
 
@@ -45,19 +46,27 @@ final class HostDrains: HostService {
   }
 
   func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver) {
-    let wanted: [String] = settings.ownGroups.filter { $0.delivery.drainOrOverlap != nil }.flatMap(\.virtualAddresses)
-      .map(\.interface)
-    if interfaces.isEmpty, !wanted.isEmpty { forwarder.rehearse(cluster: settings.cluster) }
-    interfaces.formUnion(wanted)
+    let asked: [GroupSettings] = settings.ownGroups.filter { $0.delivery.drainOrOverlap != nil }
+    // The default drain loads no module before it is needed, and warns of none that is missing.
+    if !asked.isEmpty, !exchange(&hasRehearsed, with: true) { forwarder.rehearse(cluster: settings.cluster) }
+    let draining: [GroupSettings] = asked + settings.ownGroups.filter(\.delivery.drainsByDefault)
+    interfaces.formUnion(draining.flatMap(\.virtualAddresses).map(\.interface))
     reportHardwareAddresses(to: driver)
   }
 
   func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
+    var changed: [String] = []
     for event in events {
-      if case .link(let link) = event { links[link.index] = link }
-      if case .linkRemoved(let name) = event { links.remove(named: name) }
+      if case .link(let link) = event {
+        changed += link.names + (links.updateValue(link, forKey: link.index)?.names ?? [])
+      }
+      if case .linkRemoved(let name) = event {
+        links.remove(named: name)
+        changed.append(name)
+      }
     }
-    reportHardwareAddresses(to: driver)
+    // A host may have thousands of other interfaces that come and go.
+    if !interfaces.isDisjoint(with: changed) { reportHardwareAddresses(to: driver) }
   }
 
   private func reportHardwareAddresses(to driver: NodeDriver) {

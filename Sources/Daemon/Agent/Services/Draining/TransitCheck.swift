@@ -1,6 +1,6 @@
 // Whether forwarded packets would reach the old master. They keep their client's source address, which a switch with
 // anti-spoofing drops although the nodes hear each other. The same probe, as a broadcast, finds the old master on this
-// host's other networks.
+// host's other networks. The default drain leaves those alone.
 
 import Base
 import LinuxNetwork
@@ -15,6 +15,7 @@ struct TransitCheck: Sendable {
     let hardwareAddress: HardwareAddress
     let interface: Int32
     let families: [IPAddress.Family]
+    let isDefault: Bool
   }
 
   let target: Target
@@ -26,14 +27,23 @@ struct TransitCheck: Sendable {
 
   /// The timeout of each attempt. The first probe may arrive before the old master listens.
   private static let waits: [Duration] = [3, 10, 20, 40, 80, 120, 200].map { .milliseconds($0) }
+  /// The default drain makes fewer attempts, since on a network that cannot drain they delay each return after a hiccup.
+  private var waits: ArraySlice<Duration> { Self.waits.dropLast(target.isDefault ? 2 : 0) }
   /// How long to wait for answers from other networks after the answer on the VIP's link.
   private static let grace: Duration = .milliseconds(3)
 
-  init(node: String, at mac: HardwareAddress, on interface: String, _ port: PingExchange.Port, vips all: [IPAddress]) {
+  init(
+    node: String,
+    at mac: HardwareAddress,
+    on interface: String,
+    _ port: PingExchange.Port,
+    vips all: [IPAddress],
+    isDefault: Bool
+  ) {
     let families: [IPAddress.Family] = [.v4, .v6]
     let vips: [IPAddress] = families.compactMap { family in all.first { $0.family == family } }
     (self.vips, source) = (vips, port.hardwareAddress)
-    target = Target(hardwareAddress: mac, interface: port.index, families: vips.map(\.family))
+    target = Target(hardwareAddress: mac, interface: port.index, families: vips.map(\.family), isDefault: isDefault)
     failure = "packets with a client's source address do not reach \(node) on \(interface), as behind anti-spoofing"
   }
 
@@ -45,7 +55,7 @@ struct TransitCheck: Sendable {
     guard let answers = ask(alsoOn: [], socket, kernel, links) else { return nil }
     // Other networks are probed only once the node is known to listen, so that silence there means that it is absent.
     let others: [EthernetLinks.Interface] = links.interfaces.filter { $0.index != target.interface }
-    return others.isEmpty ? answers : ask(alsoOn: others, socket, kernel, links) ?? answers
+    return others.isEmpty || target.isDefault ? answers : ask(alsoOn: others, socket, kernel, links) ?? answers
   }
 
   private func ask(
@@ -72,7 +82,7 @@ struct TransitCheck: Sendable {
         if probe.interface == target.interface { missing.remove(probe.vip) }
       }
     }
-    for wait in Self.waits where !missing.isEmpty {
+    for wait in waits where !missing.isEmpty {
       for question in questions { _ = kernel.transmit(question.frame, on: question.interface) }
       let end: Instant = BootClock.now + wait
       repeat { listen(until: end) } while !missing.isEmpty && BootClock.now < end

@@ -34,6 +34,8 @@ final class HostLease {
   private var held: Set<VirtualAddress> = []
   /// The VIPs that were switched to draining, and have not been opened or closed since.
   private var draining: Set<VirtualAddress> = []
+  /// Whether the gate has its rules for draining only for a default drain, after which it loses them again.
+  private var hasTemporaryDrainRules: Bool = false
   /// When each lease ends, as it was last begun or renewed; nil before that.
   private var ends = PerLease<Instant?>(nil)
   /// When the installed rules may next be compared with the expected ones.
@@ -103,6 +105,10 @@ final class HostLease {
   /// Lets only TCP through to these VIPs, even if an expired lease had closed them. Returns nil on success.
   func drain(_ addresses: [VirtualAddress]) -> LeaseLoss? {
     guard gate != nil else { return .refused("a drain needs the lease gate") }
+    if !configured.mayDrain, let end = ends.node {
+      (configured.mayDrain, hasTemporaryDrainRules) = (true, true)
+      if let loss = guardAnew(until: end) { return loss }
+    }
     let open: [VirtualAddress] = addresses.filter(guarded.contains)
     held.formUnion(open)
     draining.formUnion(open)
@@ -140,6 +146,7 @@ final class HostLease {
     let mayDrain: Bool = configured.mayDrain || addresses.mayDrain
     configured = addresses
     configured.mayDrain = mayDrain
+    if addresses.mayDrain { hasTemporaryDrainRules = false }
     // The renewal timeouts are kept, because they belong to the running lease and only `retime` changes them.
     configured.timeouts = timeouts
     others = gate.map(OtherGates.init)
@@ -217,6 +224,11 @@ final class HostLease {
   /// - Parameter due: By when the next heartbeat must have been sent.
   func look(due: Instant) -> LeaseLoss? {
     unused?.remove(journal)
+    if hasTemporaryDrainRules, draining.isEmpty {
+      (configured.mayDrain, hasTemporaryDrainRules) = (false, false)
+      // If this fails, the rules stay and match nothing.
+      _ = try? gate?.amend(guarded, most: portion(until: due), isHeld: held.contains)
+    }
     if let gate, gate.isBehind {
       do throws(LeaseGateError) {
         try gate.catchUp(most: portion(until: due), isHeld: held.contains)
