@@ -9,7 +9,7 @@ extension ProbeSpecification: Canonical {
     let rise: Int = formerRise ?? rise
     bytes.write(name, kind, interval, fastInterval, timeout, rise, fall, holdDown, consequence, peers?.rawValue)
     OptionalField("debounce", verdictDebounce, isUsed: verdictDebounce > .zero).write(to: &bytes)
-    OptionalField("when-full", whenFull.rawValue, isUsed: whenFull != .fail).write(to: &bytes)
+    OptionalField("when-full", whenFull.rawValue, isUsed: whenFull != .fail && !isWhenFullDefault).write(to: &bytes)
   }
 }
 

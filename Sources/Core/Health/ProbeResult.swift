@@ -12,7 +12,7 @@ package struct ProbeResult: Codable, Hashable, Sendable {
   package let evidence: RoleEvidence?
   /// Identifies the listening process that answered a `role: primary` probe, even without a login. Nil if unknown.
   package let listener: UInt64?
-  /// Whether the service turned this attempt away, while it is seen to serve its clients on the VIPs.
+  /// Whether the service turned this attempt away, while it is seen to live and has clients on the VIPs.
   package var isFull: Bool = false
 
   package init(

@@ -84,6 +84,8 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
   /// with an `endpoint` can have a rule.
   package var peers: PeerRule?
   package var whenFull: WhenFull = .fail
+  /// Whether the file omits `when-full`. The fingerprint then omits it too, as it did when the default was `fail`.
+  package var isWhenFullDefault: Bool = false
 
   /// How long a failure that bypasses `fall` must last.
   package var debounce: Duration { kind.debounce + verdictDebounce }

@@ -147,7 +147,9 @@ package struct RiseFall: Hashable, Codable, Sendable {
     defer { lastOutcome = result.outcome }
     stalledAt = nil
     let isInDoubt: Bool = state == .failing || streak > 0
-    if isInDoubt, let lastFailure, ![.timeout, .reset, .closed, .refused].contains(ProbeVerdict(lastFailure)) {
+    if isInDoubt, let lastFailure, !lastFailure.isTooManyConnections,
+      ![.timeout, .reset, .closed, .refused].contains(ProbeVerdict(lastFailure))
+    {
       return nil
     }
     return record(ProbeResult(outcome: .passed(.zero), warning: warning), at: now)

@@ -35,6 +35,8 @@ package struct ServiceSockets: Sendable {
   package var waitingPorts: Set<UInt16> = []
   /// Whether any connection waits in the accept queue of the probed port.
   package var hasQueue: Bool = false
+  /// Whether a socket of this network namespace listens on the probed port. That of a container does not.
+  package var hasListener: Bool = false
 
   package init() {}
 }

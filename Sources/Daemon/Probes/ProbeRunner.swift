@@ -42,7 +42,7 @@ package final class ProbeRunner: Sendable {
   private let group: MultiThreadedEventLoopGroup
   private let loop: any EventLoop
   private let probes: NIOLoopBoundBox<[ProbeKey: ScheduledProbe]>
-  private let services: NIOLoopBoundBox<[Endpoint: ServiceObserver]>
+  private let services: NIOLoopBoundBox<[Endpoint?: ServiceObserver]>
   private let watching: WatchClients
   private let prober: NIOLoopBoundBox<ProberLink?>
   private let turns: NIOLoopBoundBox<ConcurrencyLimiter>
@@ -104,7 +104,7 @@ package final class ProbeRunner: Sendable {
   /// called after `stop`.
   ///
   /// - Parameters:
-  ///   - vips: Each group's VIPs, on which a full service must be seen to serve clients.
+  ///   - vips: Each group's VIPs, on which a full service must have clients.
   ///   - atOnce: How many attempts may be under way.
   package func update(
     _ specifications: [ProbeKey: ProbeSpecification],
@@ -121,8 +121,6 @@ package final class ProbeRunner: Sendable {
       for (key, old) in probes.value where next[key] == nil { old.stop() }
       var added: [ScheduledProbe] = []
       for (key, specification) in specifications where next[key] == nil {
-        // A dead prober fails only probes of the local service; it must not disqualify a peer or empty a pool of
-        // servers.
         let isOwn: Bool = key.node == nil && key.server == nil
         let probe = ScheduledProbe(specification, on: loop, turns: turns.value, luck: luck) {
           [loop, watching, prober] take in
@@ -130,7 +128,7 @@ package final class ProbeRunner: Sendable {
             for: specification,
             watching: watching,
             by: prober.value,
-            failsWithoutProber: isOwn,
+            isOwn: isOwn,
             on: loop,
             report: take
           )
@@ -146,17 +144,18 @@ package final class ProbeRunner: Sendable {
     }
   }
 
-  /// Gives a `FullnessWatch` to each probe of a local TCP service, and keeps those that still fit.
+  /// Gives a `FullnessWatch` to each probe that can find this node's service full, and keeps those that still fit.
   private func watchFullness(_ specifications: [ProbeKey: ProbeSpecification], vips: [String: Set<IPAddress>]) {
-    var used: [Endpoint: ServiceObserver] = [:]
+    var used: [Endpoint?: ServiceObserver] = [:]
     for (key, specification) in specifications where key.node == nil && key.server == nil {
-      guard let probe = probes.value[key], let endpoint = specification.kind.fullnessEndpoint else { continue }
+      guard let probe = probes.value[key], let addresses = vips[key.group], specification.kind.canFindFull else {
+        continue
+      }
+      let endpoint: Endpoint? = specification.kind.fullnessEndpoint
       let service = used[endpoint] ?? services.value[endpoint] ?? ServiceObserver(of: endpoint, on: loop)
       used[endpoint] = service
-      let addresses: Set<IPAddress> = vips[key.group] ?? []
       guard probe.fullness?.fits(specification, vips: addresses) != true else { continue }
-      probe.fullness =
-        addresses.isEmpty ? nil : FullnessWatch(specification, vips: addresses, service: service, on: loop)
+      probe.fullness = FullnessWatch(specification, vips: addresses, service: service, on: loop)
     }
     for (endpoint, service) in services.value where used[endpoint] == nil { service.stop() }
     services.value = used

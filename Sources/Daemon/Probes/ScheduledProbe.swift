@@ -45,6 +45,7 @@ final class ScheduledProbe {
     didSet {
       oldValue?.stop()
       fullness?.onExit = { [weak self] in self?.askAfresh() }
+      fullness?.onCrowding = { [weak self] in self?.makeRoom() }
       fullness?.onResult = { [weak self] result, keepsPace in self?.count(result, keepsPace: keepsPace) }
     }
   }
@@ -103,6 +104,14 @@ final class ScheduledProbe {
     fullness = nil
     if case .asking = state { turns.finish() }
     state = .stopped
+  }
+
+  /// The pause lets the service notice that a slot is free.
+  private func makeRoom() {
+    client?.makeRoom()
+    loop.assumeIsolated().scheduleTask(in: .milliseconds(50)) { [weak self] in
+      if let self, case .resting = state { askAfresh() }
+    }
   }
 
   private func due() {

@@ -311,6 +311,7 @@ extension ConfigurationReport.Probe {
           + "\(limits.longest.readable)"
       )
     }
+    if specification.whenFull == .keep { lines.append("            a full service with clients does not fail it") }
     return lines
   }
 }

@@ -126,12 +126,13 @@ extension ProbeTests {
       service: String = "",
       interval: Duration = .seconds(60),
       timeout: Duration = .seconds(20),
+      of node: String? = nil,
       _ body: (GRPCServer, inout Results) async throws -> Void
     ) async throws {
       let server = try await GRPCServer.start(kind: kind)
       defer { server.stop() }
       let probe = grpcProbe(server.endpoint, service: service, interval: interval, timeout: timeout)
-      try await withProbes([probe]) { _, results in try await body(server, &results) }
+      try await withProbes([probe], of: node) { _, results in try await body(server, &results) }
     }
 
     @Test func eachStatusIsToldApart() async throws {
@@ -167,7 +168,7 @@ extension ProbeTests {
 
     @Test func itIsAskedOverOneConnectionManyTimes() async throws {
       // These answers fill the connection's window of 64 KiB twice, so the probe must give it back.
-      try await withServer(kind: "padded", interval: .milliseconds(1), timeout: .milliseconds(1000)) { _, results in
+      try await withServer(kind: "padded", interval: .milliseconds(1), timeout: .seconds(1), of: "beta") { _, results in
         for _ in 0..<1000 { try await results.nextPasses() }
       }
     }

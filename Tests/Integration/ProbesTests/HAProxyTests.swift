@@ -104,7 +104,7 @@ extension ProbeTests {
       defer { proxy.stop() }
       let settings = TLSSettings(serverName: "www.example.net", authorities: certificates["ca.pem"])
       let probe = httpProbe(proxy.endpoint, tls: settings, interval: .milliseconds(500), timeout: .milliseconds(500))
-      try await withProbes([probe]) { _, results in
+      try await withProbes([probe], of: "beta") { _, results in
         try await results.nextPasses()
         kill(proxy.pid, SIGSTOP)
         var result = try await results.next()

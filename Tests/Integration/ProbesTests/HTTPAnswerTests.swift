@@ -326,7 +326,8 @@ extension ProbeTests {
     @Test(arguments: [("", true), ("Connection: Close\r\n", false)])
     func aConnectionIsKeptAfterHEADWithoutALength(_ field: String, _ isKept: Bool) async throws {
       let server = try await TestServer { $0.request > 0 ? [.send("HTTP/1.1 200 OK\r\n\(field)\r\n")] : [] }
-      try await withProbes([httpProbe(server.endpoint, method: "HEAD", interval: .milliseconds(20))]) { _, results in
+      let probe = httpProbe(server.endpoint, method: "HEAD", interval: .milliseconds(20))
+      try await withProbes([probe], of: "beta") { _, results in
         for _ in 0..<3 { try await results.nextPasses() }
         #expect((server.connections == 1) == isKept)
       }

@@ -43,9 +43,12 @@ struct EndOfResults: Error {}
 
 /// Runs these probes while the body runs. The second attempt follows half an interval after the first.
 ///
-/// - Parameter makes: Makes the runner, whose threads live where they are started.
+/// - Parameters:
+///   - node: The peer whose service is probed. Such a probe goes on asking over one connection.
+///   - makes: Makes the runner, whose threads live where they are started.
 func withProbes(
   _ specifications: [ProbeSpecification],
+  of node: String? = nil,
   makes: (@escaping @Sendable () -> ProbeRunner) throws -> ProbeRunner = { $0() },
   _ body: (ProbeRunner, inout Results) async throws -> Void
 ) async throws {
@@ -53,7 +56,7 @@ func withProbes(
   let runner = try makes {
     ProbeRunner(watching: watchesNothing, luck: { 0.5 }) { for result in $0 { continuation.yield(result) } }
   }
-  runner.update(keyed(specifications))
+  runner.update(keyed(specifications, of: node))
   var results = Results(stream)
   let outcome: Result<Void, any Error>
   do {
@@ -108,8 +111,8 @@ final class RefusingPort {
 
 func key(_ name: String) -> ProbeKey { ProbeKey(group: "web", probe: name) }
 
-func keyed(_ specifications: [ProbeSpecification]) -> [ProbeKey: ProbeSpecification] {
-  Dictionary(uniqueKeysWithValues: specifications.map { (key($0.name), $0) })
+func keyed(_ specifications: [ProbeSpecification], of node: String? = nil) -> [ProbeKey: ProbeSpecification] {
+  Dictionary(uniqueKeysWithValues: specifications.map { (ProbeKey(group: "web", probe: $0.name, node: node), $0) })
 }
 
 func endpoint(_ port: Int, _ address: String = "127.0.0.1") throws -> Endpoint {

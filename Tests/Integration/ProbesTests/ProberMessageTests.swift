@@ -44,7 +44,7 @@ import Testing
     http.expectedHeaders = [HeaderRule(name: "x", condition: .value(.matches(try Pattern("^1"))))]
     let messages: [ProberMessage] = [
       .open(1, .http(http), timeout: .milliseconds(900)), .ask(.max, isWatched: true), .ask(0, isWatched: false),
-      .yield(3),
+      .open(2, .http(http), timeout: .seconds(1), renewal: .zero), .yield(3), .makeRoom(3), .sign(6, .answersHeld),
       .close(4), .step(5, "connected"), .sign(6, .closedUnread), .sign(6, .connecting), .sign(6, .unanswered(port: 9)),
     ]
     for message in messages { #expect(try carry(message) == message) }

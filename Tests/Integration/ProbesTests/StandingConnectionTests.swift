@@ -15,9 +15,9 @@ extension ProbeTests {
   @Suite struct StandingConnectionTests {
     private static let often = Duration.milliseconds(20)
 
-    @Test func oneConnectionServesManyRequests() async throws {
+    @Test func oneConnectionServesManyRequestsToAPeer() async throws {
       let server = try await TestServer { $0.request > 0 ? [.send(answer())] : [] }
-      try await withProbes([httpProbe(server.endpoint, interval: Self.often)]) { _, results in
+      try await withProbes([httpProbe(server.endpoint, interval: Self.often)], of: "beta") { _, results in
         for _ in 0..<5 { try await results.nextPasses() }
         #expect(server.connections == 1)
         #expect(server.requests >= 5)
@@ -177,7 +177,7 @@ extension ProbeTests {
         if moment.request == 0 { return [] }
         return moment.connection == 1 && moment.request == 2 ? [.close] : [.send(answer())]
       }
-      try await withProbes([httpProbe(server.endpoint, interval: Self.often)]) { _, results in
+      try await withProbes([httpProbe(server.endpoint, interval: Self.often)], of: "beta") { _, results in
         for _ in 0..<4 { try await results.nextPasses() }
         #expect(server.connections == 2)
       }
@@ -191,7 +191,7 @@ extension ProbeTests {
         return [.send(answer() + (moment.connection == 1 ? late : ""))]
       }
       let probe = httpProbe(server.endpoint, interval: Self.often)
-      try await withProbes([probe]) { _, results in
+      try await withProbes([probe], of: "beta") { _, results in
         for _ in 0..<3 { try await results.nextPasses() }
         #expect(server.connections == 2)
       }
@@ -221,7 +221,7 @@ extension ProbeTests {
       }
       // The second tick comes half an interval after the first; the third would come too late for this test.
       let probe = httpProbe(server.endpoint, interval: .seconds(2), timeout: .seconds(2))
-      try await withProbes([probe]) { _, results in
+      try await withProbes([probe], of: "beta") { _, results in
         for _ in 0..<2 { try await results.nextPasses() }
         let clock = ContinuousClock()
         let start = clock.now
@@ -233,7 +233,7 @@ extension ProbeTests {
 
     @Test func aSickAnswerKeepsTheConnectionAndIsNotDecisive() async throws {
       let server = try await TestServer { $0.request > 0 ? [.send(answer("503 Service Unavailable"))] : [] }
-      try await withProbes([httpProbe(server.endpoint, interval: Self.often)]) { _, results in
+      try await withProbes([httpProbe(server.endpoint, interval: Self.often)], of: "beta") { _, results in
         for _ in 0..<3 {
           let result = try await results.next()
           #expect(result == ProbeResult(outcome: .wrongStatus(503)))

@@ -99,11 +99,11 @@ extension ProbeTests {
       await server.stop()
     }
 
-    @Test func redisIsAskedOverOneConnectionAndTCPOverANewOneEachTime() async throws {
+    @Test func aPeersRedisIsAskedOverOneConnectionAndTCPOverANewOneEachTime() async throws {
       for standing in StandingKind.allCases {
         let server = try await standing.server()
         let probe = probe(standing.kind(.endpoint(server.endpoint)), interval: .milliseconds(20))
-        try await withProbes([probe]) { _, results in
+        try await withProbes([probe], of: "beta") { _, results in
           for _ in 0..<5 { try await results.nextPasses() }
           let isAnotherOne = standing == .redis ? false : await server.sights.wait(for: .accepted(5))
           #expect(standing == .redis ? server.connections == 1 : isAnotherOne)
@@ -118,7 +118,7 @@ extension ProbeTests {
         return [.send("+PONG\r\n")] + (moment.connection == 1 ? [.sendLater("+PONG\r\n")] : [])
       }
       let probe = probe(.redis(RedisProbe(target: .endpoint(server.endpoint))), interval: .milliseconds(200))
-      try await withProbes([probe]) { _, results in
+      try await withProbes([probe], of: "beta") { _, results in
         for _ in 0..<4 { try await results.nextPasses() }
         #expect(server.connections == 2)
       }

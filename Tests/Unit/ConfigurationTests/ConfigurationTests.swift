@@ -43,36 +43,36 @@ func address(_ text: String) throws -> IPAddress { try #require(IPAddress(text))
 @Test func `probes keep what they say and get defaults for the rest`() throws {
   let probes = try #require(parse(goodFile).settings.groups.first?.probes)
   let local = try address("127.0.0.1")
-  #expect(
-    probes == [
-      ProbeSpecification(
-        name: "http",
-        kind: .http(
-          HTTPProbe(
-            endpoint: Endpoint(address: local, port: 80),
-            method: "GET",
-            path: "/health",
-            host: "example.org",
-            expectedStatus: [200...200, 204...204, 300...399]
-          )
-        ),
-        interval: .seconds(1),
-        timeout: .seconds(1),
-        rise: 2,
-        fall: 2,
-        consequence: .ineligible
+  var expected = [
+    ProbeSpecification(
+      name: "http",
+      kind: .http(
+        HTTPProbe(
+          endpoint: Endpoint(address: local, port: 80),
+          method: "GET",
+          path: "/health",
+          host: "example.org",
+          expectedStatus: [200...200, 204...204, 300...399]
+        )
       ),
-      ProbeSpecification(
-        name: "port",
-        kind: .tcp(TCPProbe(target: .endpoint(Endpoint(address: local, port: 5432)))),
-        interval: .milliseconds(500),
-        timeout: .milliseconds(500),
-        rise: 2,
-        fall: 3,
-        consequence: .weight(120)
-      ),
-    ]
-  )
+      interval: .seconds(1),
+      timeout: .seconds(1),
+      rise: 2,
+      fall: 2,
+      consequence: .ineligible
+    ),
+    ProbeSpecification(
+      name: "port",
+      kind: .tcp(TCPProbe(target: .endpoint(Endpoint(address: local, port: 5432)))),
+      interval: .milliseconds(500),
+      timeout: .milliseconds(500),
+      rise: 2,
+      fall: 3,
+      consequence: .weight(120)
+    ),
+  ]
+  for index in expected.indices { (expected[index].whenFull, expected[index].isWhenFullDefault) = (.keep, true) }
+  #expect(probes == expected)
 }
 
 @Test func `what a file leaves out has its default`() throws {

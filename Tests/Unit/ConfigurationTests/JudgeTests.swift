@@ -128,6 +128,7 @@ func `what is wrong with a rhythm is said with its place and a way out`(keys: St
       "            fails within 16 s on errors, within 17 s on timeouts",
       "            then nothing changes while the rest of the rule holds: http or port",
       "            after flapping it is held down for 2 s, doubled each time up to 60 s",
+      "            a full service with clients does not fail it",
       "  require   a node is eligible while this passes: http or port",
       "  all fail  the VIPs stay up if the master hears other nodes that are all unhealthy too; a lone master releases them",
     ]

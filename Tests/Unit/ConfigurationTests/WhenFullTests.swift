@@ -9,34 +9,40 @@ import Testing
 
   @Test(arguments: [
     "tcp: 127.0.0.1:80", "tcp: '[::1]:80'", "http: 'https://localhost/'", "grpc: 127.0.0.1:50051",
-    "redis: 127.0.0.1:6379", "tcp: 127.0.0.1:80, peers: both",
+    "redis: 127.0.0.1:6379", "tcp: 127.0.0.1:80, peers: both", "tcp: 127.0.0.1:80, peers: either",
+    "http: 'http://127.0.0.1/', socket: /run/a", "http: 'http://192.0.2.20/'", "mysql: 'unix:/run/a', hold: false",
   ])
-  func `a probe of a local TCP port takes the key`(probe: String) throws {
-    let group = try #require(parse(file("\(probe), when-full: keep")).settings.groups.first)
-    #expect(group.probes.map(\.whenFull) == [.fail, .keep])
+  func `keep is the default, which has the fingerprint of fail`(probe: String) throws {
+    let all = try ["", ", when-full: keep", ", when-full: fail"].map { try parse(file(probe + $0)).settings }
+    #expect(all.map { $0.groups[0].probes[1].whenFull } == [.keep, .keep, .fail])
+    #expect(all.map { $0.fingerprint == all[0].fingerprint } == [true, false, true])
+  }
+
+  @Test(
+    arguments: [
+      ("http: 'https://localhost/'", 0), ("redis: 127.0.0.1:6379", 0), ("mysql: 127.0.0.1:3306", 10),
+      ("redis: 127.0.0.1:6379, password-file: /a", 10), ("redis: 127.0.0.1:6379, role: replica", nil),
+    ] as [(String, Int?)]
+  )
+  func `a login is renewed seldom, and a role probe never`(probe: String, seconds: Int?) throws {
+    #expect(try parse(file(probe)).settings.groups[0].probes[1].kind.renewal == seconds.map { .seconds($0) })
   }
 
   @Test(arguments: [
     ("udp: 127.0.0.1:514, send: a", "over TCP"), ("dns: 127.0.0.1, query: a", "over TCP"),
     ("exec: /bin/true", "over TCP"), ("listener: 80", "over TCP"), ("tcp: 'unix:/run/a'", "over TCP"),
-    ("http: 'http://127.0.0.1/', socket: /run/a", "over TCP"), ("tcp: 192.0.2.20:80", "loopback"),
-    ("redis: 127.0.0.1:6379, role: replica", "role"), ("tcp: 127.0.0.1:80, peers: either", "peers: both"),
+    ("tcp: 192.0.2.20:80", "loopback"), ("redis: 127.0.0.1:6379, role: replica", "role"),
   ])
   func `a probe that cannot see the clients refuses it`(probe: String, cause: String) {
     let errors = complaints(about: file("\(probe), when-full: keep")).filter { $0.contains("error: `when-full`") }
     #expect(errors.map { $0.contains(cause) } == [true])
   }
 
-  @Test(arguments: [
-    ("health-port: 8000, probes: { a: { tcp: 127.0.0.1:80, when-full: keep } }", "has no VIP"),
-    (
+  @Test func `a real server refuses it`() {
+    let keys =
       "virtual-addresses: [192.0.2.9/24 on eth0], "
-        + "services: { a: { port: 80, servers: [10.0.0.11], probe: { tcp: server, when-full: keep } } }",
-      "real server's sockets"
-    ),
-  ])
-  func `a group without VIPs and a real server refuse it`(keys: String, cause: String) {
+      + "services: { a: { port: 80, servers: [10.0.0.11], probe: { tcp: server, when-full: keep } } }"
     let errors = complaints(about: goodFile + "  other: { priority: { alpha: 2, beta: 1 }, \(keys) }\n")
-    #expect(errors.contains { $0.contains(cause) }, "\(errors)")
+    #expect(errors.contains { $0.contains("real server's sockets") }, "\(errors)")
   }
 }

@@ -106,7 +106,7 @@ extension SmallCluster {
 
   @Test(arguments: [(false, [10, 20, 30, 30]), (true, [10, 20, 40])])
   func `each move waits longer, and beyond 30 s only while clients are served`(isFull: Bool, waits: [Int]) throws {
-    var cluster = try waitingPair()
+    var cluster = try waitingPair { $0.probes[0].whenFull = .fail }
     var master = 1
     for wait in waits {
       cluster.attempt(on: master, .closed, isFull: isFull)

@@ -76,6 +76,53 @@ import Testing
     }
   }
 
+  @Test func `an answer of the service is evidence without any socket, but not beside a vacancy`() {
+    var fullness = Fullness(vips: [Self.vip], timeout: .seconds(1))
+    var sockets = ServiceSockets()
+    fullness.note(sockets, at: .seconds(1))
+    #expect(fullness.finding(for: .timeout(.answer), at: .seconds(1), answersHeld: true) == .full)
+    #expect(fullness.finding(for: .tooManyConnections("no"), at: .seconds(1)) == .full)
+    sockets.accepted = [1: client()]
+    // A connection that only one listing shows may have been rejected.
+    for (listings, expected): (Int, Fullness.Finding) in [(1, .full), (2, .unproven)] {
+      for _ in 0..<listings { fullness.note(sockets, at: .seconds(2)) }
+      fullness.note(ServiceSockets(), at: .seconds(2))
+      #expect(fullness.finding(for: .timeout(.answer), at: .seconds(2), answersHeld: true) == expected)
+    }
+  }
+
+  @Test func `a connection that is accepted only to be rejected or ignored admits nobody`() {
+    func admits(_ listings: [Clients], _ outcome: ProbeOutcome, isQueued: Bool = true) -> Bool {
+      var fullness = Fullness(vips: [Self.vip], timeout: .seconds(1))
+      var sockets = ServiceSockets()
+      sockets.waitingPorts = isQueued ? [7] : []
+      for (second, clients) in listings.enumerated() {
+        sockets.accepted = clients
+        fullness.note(sockets, at: .seconds(second), after: .unanswered(port: 7))
+      }
+      let end = Duration.seconds(listings.count - 1)
+      return fullness.admission(despite: outcome, at: end, wasClosedUnread: outcome == .reset) != nil
+    }
+    let staying: [Clients] = [[:], [1: client()], [1: client()]]
+    #expect(admits(staying, .reset) && admits(staying, .timeout(.answer)) && admits(staying, .tooManyConnections("no")))
+    #expect(!admits(staying, .timeout(.answer), isQueued: false))
+    #expect(!admits([[1: client()], [1: client(wrote: 1)], [1: client(wrote: 2)]], .reset))
+    #expect(!admits([[:], [1: client()], [2: client()]], .reset))
+    let brief: [Clients] = [[:], [1: client(wrote: 1)], [2: client(wrote: 1)]]
+    #expect(admits(brief, .reset) && !admits(brief, .tooManyConnections("no")))
+  }
+
+  @Test(arguments: [(1, 2), (40, 80), (5000, 600), (nil, 600)] as [(Int?, Int)])
+  func `each client is worth two seconds after the last admission`(clients: Int?, seconds: Int) {
+    var allowance = FullnessAllowance(since: .zero)
+    allowance.note(clients: clients, at: .zero)
+    #expect(allowance.covers(.seconds(seconds - 1)) && !allowance.covers(.seconds(seconds)))
+    #expect(!allowance.needsCount(at: .seconds(1000)))
+    allowance.noteAdmission(at: .seconds(1))
+    #expect(allowance.covers(.seconds(seconds)) && !allowance.covers(.seconds(seconds + 1)))
+    #expect(!allowance.needsCount(at: .seconds(1)) && allowance.needsCount(at: .seconds(10)))
+  }
+
   @Test func `a close waits one timeout for evidence`() {
     let idle: Clients = [1: client(wrote: 1)]
     #expect(finding([idle], .closed) == .undecided)

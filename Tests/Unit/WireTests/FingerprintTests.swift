@@ -221,7 +221,9 @@ struct FingerprintTests {
   func probes() {
     check(
       settings().groups[0].probes[0],
+      own: ["isWhenFullDefault"],
       [
+        "isWhenFullDefault": { ($0.whenFull, $0.isWhenFullDefault) = (.keep, true) },
         "name": { $0.name = "other" }, "kind": { $0.kind = .exec(ExecProbe(arguments: ["/bin/true"], user: "root")) },
         "interval": { $0.interval = .seconds(2) }, "fastInterval": { $0.fastInterval = .seconds(1) },
         "timeout": { $0.timeout = .seconds(1) }, "rise": { $0.rise = 3 }, "fall": { $0.fall = 2 },

@@ -23,8 +23,7 @@ struct ExcuseAccount {
     var probe: ProbeReport = probe
     if let own = group.health.probes.first(where: { $0.specification.name == probe.name }) {
       let specification: ProbeSpecification = own.specification
-      let allowsKeep: Bool = specification.kind.fullnessEndpoint != nil && specification.peers != .either
-      if allowsKeep, !group.settings.virtualAddresses.isEmpty {
+      if specification.kind.canFindFull {
         probe.whenFull = ProbeReport.WhenFull(rawValue: specification.whenFull.rawValue)
       }
       // The attempts after an excused one count, but the verdict still comes later than `baton check` says.

@@ -14,7 +14,6 @@ extension Conversation {
     }
   }
 
-  /// Reuses one connection for all attempts, as Redis clients usually do.
   init(_ probe: RedisProbe) {
     self.init(target: probe.target, keepAlive: .askedAgain, tls: probe.tls, beginsWithTLS: probe.tls != nil) {
       () throws(DialogueUnavailable) in

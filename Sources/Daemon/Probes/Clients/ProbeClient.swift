@@ -11,6 +11,8 @@ package protocol ProbeClient: AnyObject {
   func stop()
   /// Releases resources held between attempts, such as an idle connection, because the process is short of them.
   func yield()
+  /// Closes the persistent connection and holds none for a while, because it may have the service's last slot.
+  func makeRoom()
   /// Sets the callback for signs that the service is turning an attempt away. They precede the attempt's result.
   func reportSigns(to take: @escaping (Fullness.Sign) -> Void)
   /// Called after each step of an attempt, with a description such as "connected".
@@ -19,17 +21,22 @@ package protocol ProbeClient: AnyObject {
 
 extension ProbeClient {
   package func yield() {}
+  package func makeRoom() {}
   package func reportSigns(to take: @escaping (Fullness.Sign) -> Void) {}
 }
 
 /// Creates the client for a probe. `report` is called on the event loop.
 ///
-/// - Parameter prober: The link to the prober process, or nil to contact services from this process.
+/// - Parameters:
+///   - prober: The link to the prober process, or nil to contact services from this process.
+///   - isOwn: Whether it probes this node's service. Only then does it renew its connection, since nothing excuses a
+///     full peer or real server. And only then does a dead prober fail it, which must not disqualify a peer or empty a
+///     pool of servers.
 func makeClient(
   for specification: ProbeSpecification,
   watching: WatchClients,
   by prober: ProberLink?,
-  failsWithoutProber: Bool = false,
+  isOwn: Bool = false,
   on loop: any EventLoop,
   report: @escaping (ProbeResult) -> Void
 ) -> any ProbeClient {
@@ -38,10 +45,11 @@ func makeClient(
   case .exec(let probe): return ExecProbeClient(probe, timeout: timeout, on: loop, report: report)
   case .watch(let watch): return watching(watch, timeout, loop, report)
   default:
+    let renewal: Duration? = isOwn ? specification.kind.renewal : nil
     if let prober {
-      return RemoteProbeClient(specification, by: prober, failsWithoutProber: failsWithoutProber, report: report)
+      return RemoteProbeClient(specification, by: prober, failsWithoutProber: isOwn, renewal: renewal, report: report)
     }
-    return makeClient(for: specification.kind, timeout: timeout, on: loop, report: report)
+    return makeClient(for: specification.kind, timeout: timeout, renewal: renewal, on: loop, report: report)
   }
 }
 
@@ -49,18 +57,26 @@ func makeClient(
 func makeClient(
   for kind: ProbeSpecification.Kind,
   timeout: TimeAmount,
+  renewal: Duration?,
   on loop: any EventLoop,
   report: @escaping (ProbeResult) -> Void
 ) -> any ProbeClient {
+  func standing(_ connect: @escaping (any ProbeConnectionOwner) -> any ProbeConnection) -> StandingProbeClient {
+    StandingProbeClient(
+      timeout: timeout,
+      renewal: renewal.map { TimeAmount($0) },
+      on: loop,
+      report: report,
+      makeConnection: connect
+    )
+  }
   func stream(_ conversation: Conversation) -> StandingProbeClient {
-    StandingProbeClient(timeout: timeout, on: loop, report: report) { StreamConnection(conversation, owner: $0) }
+    standing { StreamConnection(conversation, owner: $0) }
   }
   switch kind {
   case .tcp(let probe) where probe.exchange == nil && !probe.isHeld && Handshake.isImmediate(with: probe.target):
     let address = Result { try Connecting.socketAddress(probe.target) }
-    return StandingProbeClient(timeout: timeout, on: loop, report: report) {
-      Handshake(with: probe.target, at: address, owner: $0)
-    }
+    return standing { Handshake(with: probe.target, at: address, owner: $0) }
   case .tcp(let probe): return stream(Conversation(probe))
   case .redis(let probe): return stream(Conversation(probe))
   case .postgres(let probe): return stream(Conversation(probe))
@@ -71,12 +87,8 @@ func makeClient(
     return DatagramProbeClient(probe.endpoint, timeout: timeout, on: loop, report: report) {
       UDPQuestion(exchange: probe.exchange)
     }
-  case .http(let probe):
-    return StandingProbeClient(timeout: timeout, on: loop, report: report) { HTTPConnection(probe, owner: $0) }
-  case .grpc(let probe):
-    return StandingProbeClient(timeout: timeout, on: loop, report: report) {
-      GRPCConnection(probe, deadline: timeout, owner: $0)
-    }
+  case .http(let probe): return standing { HTTPConnection(probe, owner: $0) }
+  case .grpc(let probe): return standing { GRPCConnection(probe, deadline: timeout, owner: $0) }
   case .exec, .watch: preconditionFailure("\(kind.word) speaks with no service")
   }
 }

@@ -13,7 +13,7 @@ package protocol ProbeConnection: AnyObject {
   var answers: Int { get }
   /// Whether the latest response was as expected.
   var lastAnswerWasGood: Bool { get }
-  /// Whether the next attempt reuses this connection. If not, it stays open only until the next attempt has connected.
+  /// Whether this connection can be asked again. If not, it stays open only until the next attempt has ended.
   var takesFurtherQuestions: Bool { get }
   /// Whether the server announced the close, as with GOAWAY or close_notify. Nil if the protocol has no such message.
   var saidGoodbye: Bool? { get }

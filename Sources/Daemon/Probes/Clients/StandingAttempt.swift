@@ -80,7 +80,10 @@ struct StandingAttempt {
   }
 
   /// Records that the previous attempt's connection, which was still open when this attempt began, has broken.
-  mutating func standingConnectionEnded() { standingConnectionBroke = true }
+  mutating func standingConnectionEnded(saidGoodbye: Bool?) {
+    standingConnectionBroke = true
+    self.saidGoodbye = saidGoodbye
+  }
 
   /// Records that the current connection failed before a complete response, and returns whether to retry or finish.
   ///

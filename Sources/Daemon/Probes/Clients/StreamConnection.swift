@@ -16,7 +16,7 @@ enum KeepAlivePolicy {
   case none
   /// The connection stays open, only to detect a close, until the next attempt has connected.
   case watched
-  /// The connection stays open and is reused by the next attempt.
+  /// The connection stays open, and can be asked again.
   case askedAgain
 }
 

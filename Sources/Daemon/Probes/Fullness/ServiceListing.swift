@@ -27,6 +27,7 @@ enum ServiceListing {
     var ports = Set(all.filter(isOwn).map(\.listener.port))
     if ports.count > 1, owner.cgroup.map(isOneService) != true { ports = [endpoint.port] }
 
+    sockets.hasListener = true
     sockets.hasQueue = probed.contains { $0.waiting > 0 }
     let connections: [PortTable.Connection] = try table.connections(on: ports)
     let own: Set<Endpoint> = Set(connections.map(\.local)).filter {
@@ -41,6 +42,23 @@ enum ServiceListing {
       }
     }
     return sockets
+  }
+
+  /// Counts the established connections that a move of these VIPs would break, whichever service has them. Those that
+  /// wait to be accepted lose nothing. Without VIPs, all addresses but loopback count. Returns nil on an error.
+  static func clients(of vips: Set<IPAddress>) -> Int? {
+    do {
+      var addresses: Set<IPAddress> = vips
+      if vips.isEmpty { addresses = Set(try InstalledAddress.reachable().map(\.address).filter { !$0.isLoopback }) }
+      var table = try PortTable()
+      let ports: Set<UInt16> = Set(try table.listeners(on: nil).map(\.listener.port))
+      let connections: [PortTable.Connection] = ports.isEmpty ? [] : try table.connections(on: ports)
+      let local: Int = connections.count { $0.isAccepted && $0.isEstablished && addresses.contains($0.local.address) }
+      guard Conntrack.isInUse, var conntrack = try? Conntrack() else { return local }
+      return local + ((try? conntrack.countTranslations(of: addresses)) ?? 0)
+    } catch {
+      return nil
+    }
   }
 
   /// Returns the listeners that get the connections to an endpoint. The kernel prefers those bound to its address.

@@ -9,29 +9,31 @@ import System
 
 /// Observes one local service for all probes of it, however many groups have one. Confined to one event loop.
 final class ServiceObserver {
-  typealias Comparison = @Sendable (ServiceSockets) -> Fullness
+  typealias Observation = (evidence: Fullness, clients: Int?)
+  typealias Comparison = @Sendable (ServiceSockets) -> Observation
 
   /// The kernel has no event for one listener's end, so it is asked this often, in microseconds.
   private static let pollSpacing: UInt32 = 10_000
 
-  private let endpoint: Endpoint
+  /// Nil for the services whose sockets cannot be listed. Their listings are empty.
+  private let endpoint: Endpoint?
   private let loop: any EventLoop
   private let isStopped = StopFlag()
-  private var requests: [(compare: Comparison, then: (Fullness) -> Void)] = []
+  private var requests: [(compare: Comparison, then: (Observation) -> Void)] = []
   /// The number of requests, from the first, that the running listing will answer.
   private var underWay: Int = 0
   private var watchers: [ObjectIdentifier: () -> Void] = [:]
   /// Ends the thread that polls the listener.
   private var polling: StopFlag?
 
-  init(of endpoint: Endpoint, on loop: any EventLoop) {
+  init(of endpoint: Endpoint?, on loop: any EventLoop) {
     self.endpoint = endpoint
     self.loop = loop
   }
 
   /// Passes a new listing to `compare` on a side thread, and its result to `then` on the event loop. A listing that
   /// fails is empty, and so excuses nothing.
-  func list(_ compare: @escaping Comparison, then: @escaping (Fullness) -> Void) {
+  func list(_ compare: @escaping Comparison, then: @escaping (Observation) -> Void) {
     requests.append((compare, then))
     startListing()
   }
@@ -53,14 +55,16 @@ final class ServiceObserver {
     let comparisons: [Comparison] = requests.map { $0.compare }
     let home = NIOLoopBound(self, eventLoop: loop)
     let finish: @Sendable (ServiceSockets?) -> Void = { [isStopped] sockets in
-      let results: [Fullness] = comparisons.map { $0(sockets ?? ServiceSockets()) }
+      let results: [Observation] = comparisons.map { $0(sockets ?? ServiceSockets()) }
       if !isStopped.isRaised { home.eventLoop.execute { home.value.listed(results) } }
     }
-    let hasThread: Bool = SideThread.start { [endpoint] in finish(try? ServiceListing.sockets(at: endpoint)) }
+    let hasThread: Bool = SideThread.start { [endpoint] in
+      finish(endpoint.flatMap { try? ServiceListing.sockets(at: $0) })
+    }
     if !hasThread { finish(nil) }
   }
 
-  private func listed(_ results: [Fullness]) {
+  private func listed(_ results: [Observation]) {
     for (request, result) in zip(requests, results) { request.then(result) }
     requests.removeFirst(underWay)
     underWay = 0
@@ -68,6 +72,7 @@ final class ServiceObserver {
   }
 
   private func startPolling() {
+    guard let endpoint else { return }
     let isOver = StopFlag()
     let home = NIOLoopBound(self, eventLoop: loop)
     let hasThread: Bool = SideThread.start { [endpoint] in

@@ -172,7 +172,7 @@ final class ProberLink {
       pause = .zero
       onNews?(news)
     case .arbiterState(let state): onState?(state)
-    case .open, .ask, .yield, .close, .arbitrate, .dismissArbiter, .claim: break
+    case .open, .ask, .yield, .makeRoom, .close, .arbitrate, .dismissArbiter, .claim: break
     }
   }
 }
@@ -183,6 +183,7 @@ final class RemoteProbeClient: ProbeClient {
   fileprivate var onSign: ((Fullness.Sign) -> Void)?
   private let kind: ProbeSpecification.Kind
   private let timeout: TimeAmount
+  private let renewal: Duration?
   private let link: ProberLink
   private let report: (ProbeResult) -> Void
   private var number: UInt32 = 0
@@ -199,15 +200,17 @@ final class RemoteProbeClient: ProbeClient {
     _ specification: ProbeSpecification,
     by link: ProberLink,
     failsWithoutProber: Bool,
+    renewal: Duration? = nil,
     report: @escaping (ProbeResult) -> Void
   ) {
     (kind, timeout, self.link, self.report) = (specification.kind, TimeAmount(specification.timeout), link, report)
     self.failsWithoutProber = failsWithoutProber
+    self.renewal = renewal
     number = link.add(self)
   }
 
   fileprivate func opening(_ number: UInt32) -> ProberMessage {
-    .open(number, kind, timeout: .nanoseconds(timeout.nanoseconds))
+    .open(number, kind, timeout: .nanoseconds(timeout.nanoseconds), renewal: renewal)
   }
 
   /// The message that requests the current attempt from the prober, or nil if no attempt is pending.
@@ -226,6 +229,8 @@ final class RemoteProbeClient: ProbeClient {
 
   /// Tells the prober to release idle connections, unless it is unresponsive, in which case the messages would pile up.
   func yield() { if unansweredSince == nil { link.send(.yield(number)) } }
+
+  func makeRoom() { link.send(.makeRoom(number)) }
 
   fileprivate func take(_ result: ProbeResult) {
     (askedAt, unansweredSince) = (nil, nil)

@@ -11,11 +11,13 @@ import NIOCore
 package enum ProberMessage: Codable, Hashable {
   // Messages from the agent to the prober.
   /// Create a client for a probe under this id.
-  case open(UInt32, ProbeSpecification.Kind, timeout: Duration)
+  case open(UInt32, ProbeSpecification.Kind, timeout: Duration, renewal: Duration? = nil)
   /// Make an attempt, and report its steps if `isWatched`.
   case ask(UInt32, isWatched: Bool)
   /// Release the resources that the client holds between attempts, such as an idle connection.
   case yield(UInt32)
+  /// Close the persistent connection, and hold none for a while.
+  case makeRoom(UInt32)
   case close(UInt32)
   /// Connect to this etcd arbiter on behalf of the given node.
   case arbitrate(Claimant.Identity, EtcdSettings)
@@ -82,7 +84,8 @@ package enum ProberMessage: Codable, Hashable {
       } else {
         fallthrough
       }
-    case .open, .yield, .close, .step, .sign, .arbitrate, .dismissArbiter, .claim, .arbiterNews, .arbiterState:
+    case .open, .yield, .makeRoom, .close, .step, .sign, .arbitrate, .dismissArbiter, .claim, .arbiterNews,
+      .arbiterState:
       bytes.writeInteger(Kind.json.rawValue)
       bytes.writeBytes(try JSONEncoder().encode(self))
     }

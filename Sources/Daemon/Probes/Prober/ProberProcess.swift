@@ -89,15 +89,16 @@ package enum ProberProcess {
     _ agent: ProberStream
   ) {
     switch message {
-    case .open(let number, let kind, let timeout):
-      clients[number] = makeClient(for: kind, timeout: TimeAmount(timeout), on: loop) { result in
+    case .open(let number, let kind, let timeout, let renewal):
+      clients[number] = makeClient(for: kind, timeout: TimeAmount(timeout), renewal: renewal, on: loop) { result in
         agent.send(.result(number, result))
       }
-      if kind.fullnessEndpoint != nil { clients[number]?.reportSigns { agent.send(.sign(number, $0)) } }
+      if kind.canFindFull { clients[number]?.reportSigns { agent.send(.sign(number, $0)) } }
     case .ask(let number, let isWatched):
       clients[number]?.onStep = isWatched ? { agent.send(.step(number, $0)) } : nil
       clients[number]?.ask()
     case .yield(let number): clients[number]?.yield()
+    case .makeRoom(let number): clients[number]?.makeRoom()
     case .close(let number): clients.removeValue(forKey: number)?.stop()
     case .result, .step, .sign, .arbitrate, .dismissArbiter, .claim, .arbiterNews, .arbiterState: break
     }
@@ -123,7 +124,7 @@ package enum ProberProcess {
       arbiter?.stop()
       arbiter = nil
     case .claim(let claims): arbiter?.claim(claims)
-    case .open, .ask, .yield, .close, .result, .step, .sign, .arbiterNews, .arbiterState: break
+    case .open, .ask, .yield, .makeRoom, .close, .result, .step, .sign, .arbiterNews, .arbiterState: break
     }
   }
 }

@@ -1,4 +1,4 @@
-// `when-full`, which needs a service whose clients this host's kernel can show.
+// `when-full`, which needs a probe that can tell a full service from one that hangs.
 
 import Base
 import Health
@@ -6,10 +6,8 @@ import Health
 enum WhenFullKey {
   private static let name = "when-full"
 
-  /// Reads the key of a probe, and reports it where it cannot work.
-  static func read(_ map: MappingReader, of kind: ProbeSpecification.Kind?, peers: PeerRule?, hasVIPs: Bool)
-    -> ProbeSpecification.WhenFull
-  {
+  /// Reads the key of a probe, and reports it where it cannot work. Returns nil without the key.
+  static func read(_ map: MappingReader, of kind: ProbeSpecification.Kind?) -> ProbeSpecification.WhenFull? {
     let reader = Reader<ProbeSpecification.WhenFull>.scalar("`keep` or `fail`") { (text) throws(UnreadableText) in
       guard let value = ProbeSpecification.WhenFull(rawValue: text) else {
         throw UnreadableText(
@@ -19,8 +17,8 @@ enum WhenFullKey {
       }
       return value
     }
-    guard let value = map.optional(name, reader), let position = map.keyPosition(name), let kind else { return .fail }
-    if let obstacle = obstacle(kind, isOverruled: value == .keep && peers == .either, hasVIPs: hasVIPs) {
+    guard let value = map.optional(name, reader), let position = map.keyPosition(name), let kind else { return nil }
+    if let obstacle = obstacle(kind) {
       map.subject.diagnostics.error(
         at: position,
         "`\(name)` in \(map.subject.name): \(obstacle.cause)",
@@ -30,24 +28,15 @@ enum WhenFullKey {
     return value
   }
 
-  private static func obstacle(_ kind: ProbeSpecification.Kind, isOverruled: Bool, hasVIPs: Bool)
-    -> (cause: String, wayOut: String)?
-  {
+  private static func obstacle(_ kind: ProbeSpecification.Kind) -> (cause: String, wayOut: String)? {
     if kind.asksRole {
       return ("serving clients does not prove a database's role", "remove it, and reserve a connection for the probe")
     }
-    if kind.fullnessEndpoint == nil {
-      return (
-        "only a probe over TCP to a loopback address can see that a service is full",
-        "remove it, or probe a TCP port of `127.0.0.1`"
-      )
-    }
-    if !hasVIPs {
-      return ("the group has no VIP on which clients could be seen", "remove it, and raise `fall` to outlast a peak")
-    }
-    if isOverruled {
-      return ("with `peers: either`, the other nodes' probes fail a full service", "remove it, or write `peers: both`")
-    }
-    return nil
+    guard !kind.canFindFull else { return nil }
+    return (
+      "only a probe over TCP to a loopback address, of a database, or with a persistent connection can see that a "
+        + "service is full",
+      "remove it, or probe a TCP port of `127.0.0.1`"
+    )
   }
 }

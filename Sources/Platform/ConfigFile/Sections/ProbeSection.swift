@@ -5,23 +5,24 @@ import Health
 import Settings
 
 extension Reader where Value == [DraftProbe] {
-  static func probes(hasVIPs: Bool) -> Reader {
+  static var probes: Reader {
     named("probe", count: 0...GroupSettings.maximumProbes, example: "http: { http: \"http://127.0.0.1/\" }") { name in
-      .probe(name.value, hasVIPs: hasVIPs)
+      .probe(name.value)
     }
   }
 }
 
 extension Reader where Value == DraftProbe {
-  fileprivate static func probe(_ name: String, hasVIPs: Bool) -> Reader {
+  fileprivate static func probe(_ name: String) -> Reader {
     section("a probe's settings", example: "{ http: \"http://127.0.0.1:8080/health\" }") { map in
       let probe = ProbeSpecification.read(map, name: name)
       let weight = map.located("weight", .weight)
       let consequence = consequence(map, weight?.value)
       let peers = map.optional("peers", .peers)
-      let whenFull: ProbeSpecification.WhenFull = WhenFullKey.read(map, of: probe?.kind, peers: peers, hasVIPs: hasVIPs)
+      let whenFull: ProbeSpecification.WhenFull? = WhenFullKey.read(map, of: probe?.kind)
       guard var probe else { return nil }
-      probe.whenFull = whenFull
+      probe.whenFull = whenFull ?? (probe.kind.canFindFull ? .keep : .fail)
+      probe.isWhenFullDefault = whenFull == nil
       checkPeers(map, probe.kind)
       probe.consequence = consequence
       probe.peers = peers

@@ -94,6 +94,11 @@ package struct Conntrack: ~Copyable {
     }
   }
 
+  /// The number of established connections to these addresses that are translated.
+  package mutating func countTranslations(of addresses: Set<IPAddress>) throws(SystemError) -> Int {
+    try translations(of: addresses).count(where: \.isEstablished)
+  }
+
   /// Deletes the entries of NAT connections, or of sockets.
   ///
   /// - Returns: For each nil, or the cause. ENOENT means that it was gone.

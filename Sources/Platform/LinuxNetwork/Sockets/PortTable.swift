@@ -24,6 +24,8 @@ package struct PortTable: ~Copyable {
     package let local: Endpoint
     package let remotePort: UInt16
     package let isAccepted: Bool
+    /// Whether neither side has closed.
+    package let isEstablished: Bool
     /// The bytes received, less those in the receive queue.
     package let read: Int64
     /// The bytes acknowledged plus those in the send queue, and the bytes sent plus those not sent yet.
@@ -82,6 +84,7 @@ package struct PortTable: ~Copyable {
       remotePort: UInt16(bigEndian: id.idiag_dport),
       // A socket has an inode from accept(2) until close(2).
       isAccepted: entry.idiag_inode != 0,
+      isEstablished: Int(entry.idiag_state) == Int(TCP_ESTABLISHED),
       read: received - Int64(entry.idiag_rqueue),
       written: written
     )
