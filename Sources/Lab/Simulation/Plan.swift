@@ -44,8 +44,8 @@ package struct Plan: Hashable, Sendable {
   package var hasSecondProbe: Bool = false
   /// Whether `http` costs 80 points instead of the group.
   package var hasWeight: Bool = false
-  /// Whether it has `when-full: keep`.
-  package var keepsWhenFull: Bool = false
+  /// Whether it has `when-full: fail`.
+  package var failsWhenFull: Bool = false
   package var debounce: Duration = .zero
   /// Whether `http` asks a database whether it is primary, and is the only probe. It needs `preempt` off and `drop`.
   package var followsPrimary: Bool = false
@@ -252,7 +252,7 @@ package struct Plan: Hashable, Sendable {
     guard hasProbes else { return [] }
     let options: String =
       (hasWeight ? ", weight: -80" : "") + (debounce > .zero ? ", debounce: \(debounce.spelled)" : "")
-      + (keepsWhenFull ? ", when-full: keep" : "")
+      + (failsWhenFull ? ", when-full: fail" : "")
     let second: String = hasSecondProbe ? ", load: { tcp: 10.1.0.254:81 }" : ""
     if followsPrimary {
       return [

@@ -80,7 +80,10 @@ final class Prober {
       load(world) != .normal && !specification.kind.asksRole
       && world.hosts[place.host].service(of: place.group, at: world.now) == .well
     isAsking = false
-    isConnected = specification.kind.noticesEnd && !isDead(world) && service(world) != .hung && load(world) == .normal
+    // At a peak the old connection stays, or the listener is watched. Clients come and go, so the excuse never runs out.
+    let isWatching: Bool =
+      result.isExcusedAsFull(by: specification) || service(world) != .hung && load(world) == .normal
+    isConnected = specification.kind.noticesEnd && !isDead(world) && isWatching
     schedule.note(isSuccess: result.outcome.isSuccess)
     if exchange(&isDue, with: false) { plan(in: .zero, world) }
     let group = WireID(name: Plan.groupName(place.group))
@@ -90,7 +93,8 @@ final class Prober {
   private func result(after span: Duration, _ world: World) -> ProbeResult {
     if isDead(world) { return ProbeResult(outcome: .refused, isDecisive: isConnected) }
     switch service(world) {
-    case .well where load(world) == .shedding: return ProbeResult(outcome: .closed, isDecisive: isConnected)
+    case .well where load(world) == .shedding:
+      return ProbeResult(outcome: .closed, isDecisive: isConnected && specification.whenFull == .fail)
     case .hung: return ProbeResult(outcome: .timeout(.answer))
     case .erring: return ProbeResult(outcome: .unexpected("an error"))
     default: return database(world) ?? ProbeResult(outcome: .passed(span))

@@ -91,7 +91,7 @@ package struct Scenario: Hashable, Sendable {
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
     case "default-probe": plan.defaultProbe = words.choice(Plan.DefaultProbe.self) ?? plan.defaultProbe
     case "second-probe": plan.hasSecondProbe = words.isOn() ?? plan.hasSecondProbe
-    case "keep-when-full": plan.keepsWhenFull = words.isOn() ?? plan.keepsWhenFull
+    case "fail-when-full": plan.failsWhenFull = words.isOn() ?? plan.failsWhenFull
     case "weight": plan.hasWeight = words.isOn() ?? plan.hasWeight
     case "debounce": plan.debounce = words.span() ?? plan.debounce
     case "final-hooks": plan.hasFinalHooks = words.isOn() ?? plan.hasFinalHooks
@@ -145,7 +145,7 @@ package struct Scenario: Hashable, Sendable {
     if let probe = plan.defaultProbe { lines.append("default-probe \(probe.rawValue)") }
     if plan.debounce > .zero { lines.append("debounce \(plan.debounce.spelled)") }
     if plan.hasSecondProbe { lines.append("second-probe on") }
-    if plan.keepsWhenFull { lines.append("keep-when-full on") }
+    if plan.failsWhenFull { lines.append("fail-when-full on") }
     if plan.hasWeight { lines.append("weight on") }
     if plan.followsPrimary { lines.append("primary on") }
     if plan.evidence != .uptime { lines.append("evidence \(plan.evidence.rawValue)") }

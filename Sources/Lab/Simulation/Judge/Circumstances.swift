@@ -62,7 +62,8 @@ extension World {
       .role: plan.followsPrimary,
       .bgp: plan.isRouted,
       .timeout: plan.hasLongTimeout,
-      .keepWhenFull: plan.keepsWhenFull,
+      // A role probe has no excuse for a service that turns it away.
+      .failWhenFull: plan.failsWhenFull || plan.followsPrimary,
       .quickRemoteProbes: plan.peers == .either && plan.probeInterval <= plan.interval,
       .noPreempt: !plan.preempt,
       .preemptDelay: plan.preemptDelay > .zero,

@@ -108,7 +108,7 @@ package enum Circumstance: Hashable, Sendable, CustomStringConvertible {
     case thirdNode = "third-node"
     case secondPath = "second-path"
     case quorum, etcd, debounce, drain, weight, drop, role, bgp, timeout
-    case keepWhenFull = "keep-when-full"
+    case failWhenFull = "fail-when-full"
     /// With `peers: either`, probes are at least as frequent as heartbeats.
     case quickRemoteProbes = "quick-remote-probes"
     case noPreempt = "no-preempt"

@@ -18,7 +18,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
   case lateListener = "late-listener"
   case secondPath = "second-path"
   case twoProbes = "two-probes"
-  case keepWhenFull = "keep-when-full"
+  case failWhenFull = "fail-when-full"
   case tcpProbe = "tcp-probe"
   case debounce, weight, drop, role, bgp
   case handoverOnly = "handover-only"
@@ -54,7 +54,7 @@ package enum Setting: String, Hashable, Sendable, CaseIterable {
       plan.hasFinalHooks = true
     case .secondPath: plan.paths = 2
     case .twoProbes: plan.hasSecondProbe = true
-    case .keepWhenFull: plan.keepsWhenFull = true
+    case .failWhenFull: plan.failsWhenFull = true
     case .tcpProbe: plan.defaultProbe = .tcp
     case .debounce: plan.debounce = .seconds(1)
     case .weight: plan.hasWeight = true
