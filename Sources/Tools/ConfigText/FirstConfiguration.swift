@@ -124,17 +124,11 @@ package struct FirstConfiguration: Hashable, Sendable {
       return ([name, "\(key) \(target)"] + additions.compactMap(\.self)).joined(separator: ", ")
     }
 
-    /// Whether it gets `when-full: keep`, which works only over TCP to a loopback address.
-    private var keepsWhenFull: Bool {
-      isOfWebServer && ["http", "tcp"].contains(key) && endpoint?.address.isLoopback == true
-    }
-
     /// The entries of `probes`.
     package var lines: [String] {
-      let keys: [String] = ["\(key): \"\(target)\""] + options + (keepsWhenFull ? ["when-full: keep"] : [])
+      let keys: [String] = ["\(key): \"\(target)\""] + options
       let lines: [String?] = [
         remark.map { "# \($0)" },
-        keepsWhenFull ? "# A server at its connection limit keeps the VIPs while it serves its clients." : nil,
         "\(name): { \(keys.joined(separator: ", ")) }",
         listener.map { "\(name)-listener: { listener: \"\($0)\", \(Self.quickRetry) }" },
         process.map { "\(name)-process: { process: \"\($0)\" }  # its exit is noticed at once" },

@@ -111,8 +111,8 @@ groups:
     priority: {json.dumps({node: PRIORITIES[node] for node in self.nodes})}
     preempt: {json.dumps(self.preempt)}
     probes:
-      nginx: {{ http: "http://127.0.0.1/", method: HEAD, when-full: keep }}
-      app: {{ http: "http://127.0.0.1/app", when-full: keep, weight: -120, fall: 5 }}
+      nginx: {{ http: "http://127.0.0.1/", method: HEAD }}
+      app: {{ http: "http://127.0.0.1/app", weight: -120, fall: 5 }}
 """)
         on("beta", f"baton apply --yes {options}")
 

@@ -95,16 +95,6 @@ import Testing
     #expect(Headline(status).title == (cause == "none" ? "Healthy" : "Degraded"))
   }
 
-  @Test(arguments: ["fail", "keep", nil] as [String?], [true, false])
-  func `keeping a full service is suggested where it would help`(setting: String?, isFull: Bool) {
-    let status = pair { web in
-      web.probes[0].whenFull = setting.map { ProbeReport.WhenFull(rawValue: $0) }
-      web.probes[0].full = isFull
-    }
-    let helps = isFull && setting == "fail"
-    #expect(statusText(status, on: Canvas()).contains("`when-full: keep` on probe http") == helps)
-  }
-
   @Test(arguments: [(1, "key 2"), (2, "another secret for it")])
   func `a peer with another key is not called dead`(key: Int, own: String) {
     var status = pair { _ in }

@@ -51,7 +51,7 @@ extension ServiceTrial.Reply {
   }
 
   private static let pages: [(String, String?, String, Bool)] = [
-    ("nginx", "HTTP/1.1 200 OK\r\n\r\n", head + ", when-full: keep }", false),
+    ("nginx", "HTTP/1.1 200 OK\r\n\r\n", head + " }", false),
     ("apache2", "HTTP/1.1 403 Forbidden\r\n\r\n", head + ", expect-status: 200-499", false),
     ("nginx", "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n", head + ", fast-interval: 100ms", true),
     ("nginx", "HTTP/1.1 400 Bad Request\r\n\r\n", invalid, true),
@@ -69,15 +69,6 @@ extension ServiceTrial.Reply {
     #expect(chosen.text.contains("\(chosen.probe.name): { \(keys)"))
     #expect(chosen.probe.process == (watchesProcess ? program : nil))
     #expect(chosen.verdict == .passes)
-  }
-
-  @Test func `only web servers and proxies that are asked on loopback may be full`() throws {
-    let key = "when-full: keep"
-    #expect(try choose([service("haproxy")], server: web(nil)).text.contains(key))
-    #expect(try choose([], probe: "https://127.0.0.1/up").text.contains(key))
-    #expect(try !choose([], probe: "http://198.51.100.7/up").text.contains(key))
-    #expect(try !choose([service("haproxy", at: vip)]).text.contains(key))
-    #expect(try !choose([service("gunicorn")]).text.contains(key))
   }
 
   @Test func `the request is long enough for Traefik, and a shorter one gets a warning`() throws {

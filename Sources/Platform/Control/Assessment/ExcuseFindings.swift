@@ -21,7 +21,8 @@ extension ProbeReport {
     case .stall: "\(failure), which is excused once\(end), because the host stalled"
     case .hook: "\(failure), which is excused\(end), because a hook may be restarting the service"
     case .debounce: "\(failure), which its `debounce` excuses\(end)"
-    case .full: "probe \(name) is excused on \(node) as long as the full service serves the clients that it has"
+    case .full:
+      "probe \(name) is excused on \(node) as long as the full service lives, and lets a client in now and then"
     case .fullDatabase: "\(failure), which is excused as long as the same server runs and all others are replicas"
     case .notRun: "probe \(name) cannot run on \(node), so its last verdict stands\(end)"
     case .recheck: "\(failure), and the move waits\(end) for fresh results"
@@ -71,19 +72,7 @@ extension GroupReport {
         + "so moves for it wait; the likely cause is the clients' load, or a hook that restarts the service"
       list.add(pattern.clearsAt == nil ? .warning : .notice, text)
     }
-    return list + fullnessAdvice
-  }
-
-  /// Suggests `when-full: keep` for a probe that a full service fails, or may have failed on one master after another.
-  private var fullnessAdvice: [Finding] {
-    let followers: [String] = failurePatterns.map(\.probe)
-    let failing: [String] = nodes.filter { $0.full == true }.compactMap { serviceFailure(on: $0)?.name }
-    let suspects = Set<String>(followers + failing)
-    return probes.filter { $0.whenFull == .fail && $0.consequence != .ignore }.compactMap { probe in
-      guard probe.full || suspects.contains(probe.name) else { return nil }
-      let text = "with `when-full: keep` on probe \(probe.name), a full service keeps its VIPs and its clients"
-      return Finding(severity: .notice, text: text)
-    }
+    return list
   }
 
   /// How long the failures that follow the VIP hold a failback; nil if there are none.
