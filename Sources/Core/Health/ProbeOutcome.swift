@@ -35,6 +35,8 @@ package enum ProbeOutcome: Codable, Hashable, Sendable {
   case killed(Int32)
   /// A watched condition does not hold; carries the whole message, such as "eth0 has no carrier".
   case unmet(String)
+  /// A file system works, but has less free space than it should; carries the whole message.
+  case lacksSpace(String)
   /// The attempt could not be made, because this host ran out of a resource such as file descriptors. This counts as
   /// neither success nor failure of the service.
   case notAsked(String)
@@ -87,7 +89,7 @@ extension ProbeOutcome: CustomStringConvertible {
     case .wrongRole(let found): "wrong role: \(found)"
     case .exited(let status, let said): "exited with status \(status)\(said.isEmpty ? "" : ": \(said)")"
     case .killed(let signal): "killed by signal \(signal)"
-    case .unmet(let cause): cause
+    case .unmet(let cause), .lacksSpace(let cause): cause
     case .notAsked(let cause): "could not run: \(cause)"
     case .reported(let node, let verdict): "\(verdict), as seen from \(node)"
     }
@@ -128,7 +130,7 @@ package enum ProbeVerdict: UInt8, Codable, Hashable, Sendable, CaseIterable {
       case .unexpected: .unexpected
       case .wrongRole: .wrongRole
       case .exited, .killed: .exited
-      case .unmet: .unmet
+      case .unmet, .lacksSpace: .unmet
       case .notAsked: .unknown
       case .reported(_, let verdict): verdict
       }

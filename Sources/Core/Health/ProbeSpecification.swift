@@ -87,6 +87,16 @@ package struct ProbeSpecification: Hashable, Codable, Sendable {
   /// Whether the file omits `when-full`. The fingerprint then omits it too, as it did when the default was `fail`.
   package var isWhenFullDefault: Bool = false
 
+  /// Whether the probe checks the host's way to the network, so that a failure may mean that the host is cut off.
+  package var checksNetwork: Bool {
+    switch kind {
+    case .watch(.gateway), .watch(.interface): true
+    default: false
+    }
+  }
+
+  package var checksDisk: Bool { if case .watch(.disk) = kind { true } else { false } }
+
   /// How long a failure that bypasses `fall` must last.
   package var debounce: Duration { kind.debounce + verdictDebounce }
 

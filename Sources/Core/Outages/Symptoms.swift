@@ -9,7 +9,8 @@ struct Symptoms {
   let node: String
   /// The first of the attempts that have failed in a row.
   var firstFailures: [ProbeName: (time: Instant, isTimeout: Bool)] = [:]
-  /// The probes that fail on all nodes together, by group. They may test something that clients do not need.
+  /// The probes that fail on all nodes together or for a host's trouble, by group. They may test something that clients
+  /// do not need.
   var shared: [String: [String]] = [:]
   /// The probes that find the service full, by group.
   var full: [String: Set<String>] = [:]
@@ -45,7 +46,8 @@ struct Symptoms {
       let name = probe.specification.name
       let since: Instant = start(of: probe.specification, in: group) ?? now
       if shared[group]?.contains(name) == true {
-        return (since, OutageCause(.unknown, "probe \(name) fails on all nodes"))
+        let isOfHost: Bool = probe.specification.checksDisk || probe.specification.checksNetwork
+        return (since, OutageCause(.unknown, "probe \(name) fails on \(isOfHost ? "master \(node)" : "all nodes")"))
       }
       if case .weight = probe.specification.consequence {
         return (since, OutageCause(.software, "weighted probe \(name) fails on master \(node)"))

@@ -186,3 +186,8 @@ extension GroupSettings {
     )
   }
 }
+
+extension GroupSettings {
+  /// Whether a takeover runs a program that may promote a replica.
+  package var mayPromote: Bool { delivery.provider != nil || hooks[.master] != nil || hooks[.beforePromote] != nil }
+}

@@ -85,7 +85,7 @@ extension ByteWriter {
     if let keeping = record.keeping {
       writeBlock(BlockType.keeping.rawValue) { writer in
         writer.write(keeping.lastTerm)
-        writer.write(UInt8(keeping.isEntitled ? 1 : 0))
+        writer.write(UInt8(keeping.isEntitled ? 1 : 0) | (keeping.isLastResort ? 2 : 0))
       }
     }
     writeEmptyBlock(.full, ifIn: empty)
@@ -247,6 +247,7 @@ extension ByteReader {
     case .keeping:
       guard let term = read(UInt64.self), let flags = read(UInt8.self) else { return false }
       record.keeping = KeepingRecord(lastTerm: term, isEntitled: flags & 1 != 0)
+      record.keeping?.isLastResort = flags & 2 != 0
     case .damped:
       guard let seconds = read(UInt16.self) else { return false }
       record.dampedSeconds = seconds

@@ -139,6 +139,21 @@ extension ConfigurationReport.Lease {
 }
 
 extension ConfigurationReport.Group {
+  private var allFailLines: [String] {
+    var lines: [String] = []
+    if mayFailEverywhere, settings.delivery.isAnycast {
+      let result: String = settings.whenAllFail == .keep ? "the last to fail keep serving" : "the VIPs go down"
+      lines.append("  all fail  if the service is unhealthy on every node, \(result)")
+    } else if mayFailEverywhere {
+      lines.append(
+        settings.whenAllFail == .keep
+          ? "  all fail  the VIPs stay up if the master hears other nodes that are all unhealthy too; a lone master releases them"
+          : "  all fail  if the service is unhealthy on every live node, the VIPs go down (when-all-fail: drop)"
+      )
+    }
+    return lines + settings.probes.compactMap(settings.lastResort).map { "  except    \($0)" }
+  }
+
   /// Whether the group's probes can make all nodes ineligible at once.
   private var mayFailEverywhere: Bool {
     ranking.count > 1 && (settings.rule != nil || settings.probes.contains { $0.consequence == .ineligible })
@@ -241,16 +256,7 @@ extension ConfigurationReport.Group {
     }
     for probe in probes { lines += probe.lines }
     if let rule = settings.rule { lines.append("  require   a node is eligible while this passes: \(rule)") }
-    if mayFailEverywhere, settings.delivery.isAnycast {
-      let result: String = settings.whenAllFail == .keep ? "the last to fail keep serving" : "the VIPs go down"
-      lines.append("  all fail  if the service is unhealthy on every node, \(result)")
-    } else if mayFailEverywhere {
-      lines.append(
-        settings.whenAllFail == .keep
-          ? "  all fail  the VIPs stay up if the master hears other nodes that are all unhealthy too; a lone master releases them"
-          : "  all fail  if the service is unhealthy on every live node, the VIPs go down (when-all-fail: drop)"
-      )
-    }
+    lines += allFailLines
     if settings.hooks[.beforePromote] != nil, !settings.delivery.isAnycast {
       lines.append(
         "  failover  outage of \(outage.lowerBound.readable) to \(outage.upperBound.readable), including before-promote"
@@ -271,6 +277,20 @@ extension ConfigurationReport.Group {
       }
     }
     return lines
+  }
+}
+
+extension GroupSettings {
+  /// Says when a node serves although the probe fails; nil unless the probe can find a host's trouble.
+  fileprivate func lastResort(despite probe: ProbeSpecification) -> String? {
+    guard whenAllFail == .keep, probe.consequence == .ineligible || probe.consequence == .judged else { return nil }
+    if probe.checksNetwork {
+      return
+        "if no other node can serve, one serves although \(probe.name) fails, once all others have stopped or fail it too"
+    }
+    guard case .watch(.disk(let disk)) = probe.kind, disk.free != nil else { return nil }
+    return
+      "if no other node can serve, \(mayPromote ? "the last master" : "one") serves although \(probe.name) lacks space"
   }
 }
 

@@ -30,8 +30,8 @@ extension TrackerTests {
       try share.askUntil { $0.isSuccess }
       try bytes.askUntil { $0.isSuccess }
       try stage.command("dd if=/dev/zero of=\(directory.path)/f bs=1k count=972")
-      try share.askUntil { $0 == .unmet("\(directory.path) is 95 % full") }
-      try bytes.askUntil { $0 == .unmet("\(directory.path) has 52 KiB free, less than 512 KiB") }
+      try share.askUntil { $0 == .lacksSpace("\(directory.path) is 95 % full") }
+      try bytes.askUntil { $0 == .lacksSpace("\(directory.path) has 52 KiB free, less than 512 KiB") }
       try share.stop()
       try bytes.stop()
       try stage.end()
@@ -42,7 +42,7 @@ extension TrackerTests {
       #expect(try sightings.next().outcome.isSuccess)
       for number in 0..<19 { try stage.command("touch \(directory.path)/\(number)") }
       try sightings.ask()
-      #expect(try sightings.next().outcome == .unmet("\(directory.path) has used 100 % of its inodes"))
+      #expect(try sightings.next().outcome == .lacksSpace("\(directory.path) has used 100 % of its inodes"))
       try sightings.stop()
       try stage.end()
     }

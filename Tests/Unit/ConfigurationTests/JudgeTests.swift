@@ -114,6 +114,20 @@ func `what is wrong with a rhythm is said with its place and a way out`(keys: St
   #expect(errors == [expected.split(separator: ": ", maxSplits: 1).last.map(String.init) ?? expected])
 }
 
+@Test(
+  arguments: [
+    ("disk: /var, free: 10%", "", "one serves although port lacks space"),
+    ("disk: /var, free: 10%", "when-all-fail: drop", nil),
+    ("disk: /var", "", nil),
+    ("gateway: 192.0.2.1", "", "one serves although port fails, once all others have stopped or fail it too"),
+    ("gateway: 192.0.2.1, weight: -10", "", nil),
+  ] as [(String, String, String?)]
+)
+func `the report says when a host's trouble leaves the VIPs up`(probe: String, line: String, text: String?) throws {
+  let lines = try ConfigurationReport(parse(file(line, port: probe))).lines
+  #expect(lines.first { $0.hasPrefix("  except") } == text.map { "  except    if no other node can serve, \($0)" })
+}
+
 @Test func `the report says what a rule, a pace and a hold-down lead to`() throws {
   let text = file(
     "judge: { any: [http, port] }",

@@ -15,6 +15,13 @@ import Testing
     return AnnounceStop.lines(before: action, of: "batond", groups: [group])
   }
 
+  @Test func `it does not promise an outage if the standby only lacks its router`() {
+    var group = Samples.web
+    (group.stopObstacle, group.probes[0].kind, group.nodes[1].state) = (.noStandby, .gateway, .fault)
+    group.nodes[1].probes = [PeerProbeReport(name: group.probes[0].name, outcome: "condition not met")]
+    #expect(AnnounceStop.lines(before: .stop, of: "batond", groups: [group]).first?.contains("may be down") == true)
+  }
+
   @Test func `it names each group that goes down`() {
     #expect(lines(.stop).isEmpty)
     #expect(

@@ -96,12 +96,14 @@ import Testing
 
   @Test func `the forecast counts an unhealthy node that would keep the group`() {
     for (standsBy, forecast) in [
-      (true, "another node takes over, but its probes fail too"), (false, "the VIPs go down"),
+      (true, "another node takes over, although a probe fails there"), (false, "the VIPs go down"),
     ] {
       let report = status {
         ($0.nodes[1].state, $0.nodes[1].eligible, $0.nodes[1].standsByUnhealthy) = (.fault, false, standsBy)
       }
       #expect(report.groups[0].failoverProblem?.contains(forecast) == true)
+      #expect(report.withStopVerdict.safeToStop == standsBy)
+      #expect(report.groups[0].standbyNames == (standsBy ? ["beta (probe fails)"] : []))
     }
   }
 

@@ -172,7 +172,8 @@ func `the count of sessions is a block of its own`(isRanked: Bool) throws {
   (record.isRestarting, record.keeping, record.dampedSeconds) = (
     true, KeepingRecord(lastTerm: 7, isEntitled: true), 258
   )
-  let bytes: [UInt8] = block(1, plain + block(48, []) + block(49, [0, 0, 0, 0, 0, 0, 0, 7, 1]) + block(50, [1, 2]))
+  record.keeping?.isLastResort = true
+  let bytes: [UInt8] = block(1, plain + block(48, []) + block(49, [0, 0, 0, 0, 0, 0, 0, 7, 3]) + block(50, [1, 2]))
   #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
   #expect(record.encodedSize == bytes.count)
   #expect(throws: HeartbeatCodec.Refusal.malformed) { try read(block(1, plain + block(49, [7]))) }

@@ -52,6 +52,7 @@ extension Group {
     let course: AnycastElection.Course = anycast.reviewCourse(
       for: ineligibility(pass.context),
       lacking: lacking(pass.context),
+      isLastResort: isLastResort(pass.context),
       settings,
       peers,
       &pass

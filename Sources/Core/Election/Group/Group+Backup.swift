@@ -46,7 +46,7 @@ extension Group {
   }
 
   /// Whether the group has been released to this node, which still waits for its majority.
-  private func asksVotersForRelease(_ context: Context) -> Bool {
+  func asksVotersForRelease(_ context: Context) -> Bool {
     quorum(context) != nil && isClaiming && peers.indices.contains { peers.openRelease(of: $0, terms, context) != nil }
   }
 

@@ -41,7 +41,7 @@ extension Group {
   /// ping, hook or event.
   private mutating func finish(_ pass: inout Pass) {
     promotion.reviewSlot(&pass)
-    probes.review(of: id, isBackup: publicState == .backup || !isMaster && isEntitledToKeep, peers, &pass)
+    probes.review(of: id, isBackup: publicState == .backup || !isMaster && isEntitled(pass.context), peers, &pass)
     reviewOwnerRecord(&pass)
     reviewKeeping(&pass)
     reviewDamping(&pass)
@@ -152,7 +152,10 @@ extension Group {
     if decidePromotionHook(&pass) == .changed { return .changed }
     if !acceptsUnhealthy(pass.context) { refuseOffers(&pass) }
     if addresses.pause.refusal != nil { addresses.reviewPause(isAlone: isAlone(pass.context), settings, peers, &pass) }
-    guard let current = ineligibility(pass.context), current.isFault else {
+    // A last resort may take over, so it listens after a lost link as a healthy node does.
+    guard let current = ineligibility(pass.context), current.isFault,
+      !(current.isOfProbe && probes.hasOnlyTroubles && listensAgain(after: former, pass.context))
+    else {
       recover(from: former, &pass)
       return .changed
     }
@@ -253,7 +256,7 @@ extension Group {
   /// Starts or stops pinging the VIPs, depending on whether an unheard master may be serving them.
   private mutating func reviewPing(_ pass: inout Pass) {
     guard case .native(var native) = election, pass.context.pingsVIP || native.ping != nil else { return }
-    let isCandidate: Bool = promotion.candidacy != nil || isDraining || isEntitledToKeep
+    let isCandidate: Bool = promotion.candidacy != nil || isDraining || isEntitled(pass.context)
     if pass.context.pingsVIP, !isMaster, !pass.context.isLeaving || isDraining, handover?.phase != .release,
       settings.isPingable,
       settings.priorities[pass.here] != nil,

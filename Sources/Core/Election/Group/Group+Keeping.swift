@@ -7,12 +7,27 @@ import Heartbeats
 import Settings
 
 extension Group {
-  /// The probes that fail on all nodes together.
-  package var sharedProbes: [String] { probes.shared.names }
+  /// The probes that fail on all nodes together, or only for a trouble of this host.
+  package var excusedProbes: [String] { probes.excused }
 
-  /// Whether this node may hold the group although a probe fails: all nodes share its failures, or it is the current or
-  /// the last master.
+  /// Whether only its host's troubles bar this node, so that it serves if no other can.
+  /// Docs/Design/Election.md#a-hosts-trouble
+  func isLastResort(_ context: Context) -> Bool {
+    guard probes.hasOnlyTroubles else { return false }
+    let network: [String] = settings.probes.filter(\.checksNetwork).map(\.name).filter(probes.troubles.names.contains)
+    guard settings.mayPromote, !isMaster, !health.leavingOut(network).isEligible else { return true }
+    // A replica with a full disk may be stale. After a start, only the others can tell that none has been master since.
+    return wasLastMaster
+      && peers.members(of: settings, context).allSatisfy { peers[$0].record != nil || context.peers[$0].death != nil }
+  }
+
+  /// Whether this unhealthy node takes over when there is no master, and no node is eligible.
+  func isEntitled(_ context: Context) -> Bool { isEntitledToKeep || isLastResort(context) }
+
+  /// Whether this node may hold the group although a probe fails: it is a last resort, all nodes share its failures, or
+  /// it is the current or the last master.
   private func isUnhealthyMember(_ context: Context) -> Bool {
+    if isLastResort(context) { return true }
     guard case .probeFailing? = probes.fault, settings.movesWhileUnhealthy, terms.current > 0,
       probes.ownHealth.isEligible || isMaster || wasLastMaster || ownership.isInterrupted
     else { return false }
@@ -37,12 +52,13 @@ extension Group {
   /// Updates whether this unhealthy node may take over. It may once it has seen a master keep the group while all nodes
   /// are unhealthy.
   mutating func reviewKeeping(_ pass: inout Pass) {
-    guard isUnhealthyMember(pass.context), !peers.hasEligibleNode(pass.context) else {
+    // A last resort earns nothing that lasts: it must let go as a healthy node would, if it turns out to be cut off.
+    guard isUnhealthyMember(pass.context), !probes.hasOnlyTroubles, !peers.hasEligibleNode(pass.context) else {
       return isEntitledToKeep = false
     }
     let failing: UInt8? = probes.fault.map { Reason.ineligible($0).code }
     let isKept: Bool =
-      state.mastership?.keptThough != nil
+      state.mastership?.keepsUnhealthy == true
       || peers.masters(pass.context).contains { pass.context.peers[$0].isTwoWay && peers[$0].record?.reason == failing }
     if isKept, !isEntitledToKeep {
       isEntitledToKeep = true
@@ -55,12 +71,14 @@ extension Group {
   /// Returns the unhealthy node to which this unhealthy master hands over. An old master that is back from a hiccup
   /// comes first. Any other move needs a reason: a stop, the operator, or a failure that the nodes do not share.
   func unhealthySuccessor(for ineligibility: Ineligibility, _ context: Context) -> (Int, HandoverCause)? {
-    guard probes.fault != nil, settings.movesWhileUnhealthy, !peers.hasEligibleNode(context) else { return nil }
+    guard settings.comparesVerdicts, !peers.hasEligibleNode(context) else { return nil }
     let returned: Int? = bestKeeper(context) {
       peers[$0].record?.handover == .request && ownership.standsIn(for: context.ids[$0])
     }?.node
-    if let returned { return (returned, .hiccup) }
-    guard ineligibility != .leaving else { return bestKeeper(context) { _ in true }.map { ($0.node, .shutdown) } }
+    if let returned, probes.fault != nil { return (returned, .hiccup) }
+    guard ineligibility != .leaving else {
+      return bestKeeper(context) { probes.fault != nil || isLastResort($0, context) }.map { ($0.node, .shutdown) }
+    }
     guard case .probeFailing = ineligibility, let best = bestKeeper(context, where: { sharesAllFailures($0, context) })
     else { return nil }
     if let chosen = bestKeeper(context, where: { isEqualKeeper($0, context) && isDemanded($0, context) }) {
@@ -73,9 +91,10 @@ extension Group {
     return isHealthier(best.node, context) && best.rank > ownRank(context) ? (best.node, .degraded) : nil
   }
 
-  /// Whether a node, which may be this one, is ineligible only for failures that all nodes share.
+  /// Whether no node is healthy, and the given one, which may be this one, has no failure that is not excused.
   func sharesAllFailures(_ node: Int, _ context: Context) -> Bool {
-    guard node != context.here else { return isEntitledToKeep && probes.ownHealth.isEligible && mayKeep(context) }
+    guard !peers.hasEligibleNode(context), !isMaster || probes.fault != nil else { return false }
+    guard node != context.here else { return isEntitled(context) && probes.ownHealth.isEligible && mayKeep(context) }
     // An old master that waits for the group offers to keep it whatever its failures.
     return peers[node].record?.keeping?.isEntitled == true && !ownership.standsIn(for: context.ids[node])
   }
@@ -87,11 +106,18 @@ extension Group {
     sharesAllFailures(node, context) && !isLessAble(node, context) && isLossless(node, context)
   }
 
-  /// Whether a node passes a probe that another one fails.
+  private func isLastResort(_ node: Int, _ context: Context) -> Bool {
+    node == context.here ? isLastResort(context) : peers[node].record?.keeping?.isLastResort == true
+  }
+
+  /// Whether a node does better than another in a probe: it passes, answers where the other refuses, or only lacks space.
   private func passesMore(_ node: Int, than other: Int, _ context: Context) -> Bool {
     let table = VerdictTable(health, settings, peers, context)
-    return settings.probes.indices.contains {
-      table.state(of: $0, on: context.ids[node]) == .passing && table.state(of: $0, on: context.ids[other]) == .failing
+    return settings.probes.indices.contains { (index: Int) -> Bool in
+      guard table.state(of: index, on: context.ids[other]) == .failing else { return false }
+      let verdict: ProbeVerdict = table.verdict(of: index, on: context.ids[node])
+      return verdict == .passed || verdict.isAnswer && table.verdict(of: index, on: context.ids[other]) == .refused
+        || settings.probes[index].checksDisk && isLastResort(node, context) && !isLastResort(other, context)
     }
   }
 
@@ -128,18 +154,20 @@ extension Group {
     if acceptsUnhealthy(pass.context) {
       isEntitledToKeep = true
       if decideAccepting(&pass) == .changed { return .changed }
-      if !isClaiming { answerOffers(&pass) }
+      if !asksVotersForRelease(pass.context) { answerOffers(&pass) }
       return .settled
     }
     let mayKeep: Bool = mayKeep(pass.context)
-    let master: Int? = peers.incumbent(pass.context)
+    // With anycast, a master that is worse off than this node does not make it needless.
+    let master: Int? = mayKeep && isNeededInAnycast(pass.context) ? nil : peers.incumbent(pass.context)
     if mayKeep, let master { handovers.lastMaster = master }
     if let master, mayKeep, ownership.isInvited(by: master, peers, pass.context) {
       reviewPreemption(of: master, nil, &pass)
     } else if handover?.phase == .request {
       handovers.end(&pass)
     }
-    guard master == nil, handover == nil, mayKeep && isNextToKeep(pass.context) || resumesIneligible(pass.context),
+    guard master == nil, handover == nil || handover?.phase == .demand,
+      mayKeep && isNextToKeep(pass.context) || resumesIneligible(pass.context),
       pass.wait(for: .rankDelay, until: resumerEnds(pass.context)) == .over, election.ping?.holdsBack != true,
       pass.wait(for: .catchUp, until: pass.context.catchUpUntil) == .over
     else {
@@ -152,16 +180,22 @@ extension Group {
     return result
   }
 
+  private func isNeededInAnycast(_ context: Context) -> Bool {
+    !election.hasOneMaster
+      && peers.masters(context).allSatisfy { AnycastElection.isKeeping(peers[$0].record) && !isLastResort($0, context) }
+  }
+
   /// Whether this node is the first of the unhealthy nodes to take over: the most recent master goes first, and then
   /// the highest rank. If this node has not seen an unhealthy master keep the group, as after a start of all nodes, it
   /// must be a former master, and all nodes must have reported that they are unhealthy.
   private func isNextToKeep(_ context: Context) -> Bool {
-    guard isEntitledToKeep || ownership.record.masterTerm > 0 else { return false }
+    let isEntitled: Bool = isEntitled(context)
+    guard isEntitled || ownership.record.masterTerm > 0 else { return false }
     return peers.members(of: settings, context).allSatisfy { node in
-      guard let record = peers.report(of: node, context) else { return isEntitledToKeep }
-      guard !record.isEligible, record.drain == nil, isEntitledToKeep || record.state == .fault else { return false }
+      guard let record = peers.report(of: node, context) else { return isEntitled }
+      guard !record.isEligible, record.drain == nil, isEntitled || record.state == .fault else { return false }
       guard let other = record.keeping else { return !record.isClaiming }
-      if other.isEntitled != isEntitledToKeep { return isEntitledToKeep }
+      if other.isEntitled != isEntitled { return isEntitled }
       return (ownership.record.masterTerm, ownRank(context)) > (
         other.lastTerm, Rank(record, address: context.addresses[node])
       )
@@ -171,8 +205,5 @@ extension Group {
 
 extension GroupSettings {
   /// Whether the group may move to an unhealthy node. A role, a provider or a hook might promote stale data there.
-  var movesWhileUnhealthy: Bool {
-    comparesVerdicts && delivery.provider == nil
-      && hooks[.master] == nil && hooks[.beforePromote] == nil && !probes.contains(where: \.kind.asksRole)
-  }
+  var movesWhileUnhealthy: Bool { comparesVerdicts && !mayPromote && !probes.contains(where: \.kind.asksRole) }
 }

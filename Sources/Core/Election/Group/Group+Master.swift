@@ -111,7 +111,7 @@ extension Group {
     guard handover == nil else { return .settled }
     for peer in peers { pass.wait(for: .successorPause, until: peer.refusedUntil) }
     if let former = state.mastership?.keptThough, ineligibility?.isOfProbe != true {
-      state.updateMastership { $0.keptThough = nil }
+      state.updateMastership { ($0.keptThough, $0.keepsUnhealthy) = (nil, false) }
       reason = .recovered(from: former)
       pass.tellPeers()
     }
@@ -188,13 +188,13 @@ extension Group {
 
   /// Whether the group stays here although this node's service is unhealthy: peers are heard, and each is ineligible or
   /// still in init. A node that hears no peer cannot tell a common failure from its own isolation, and releases the
-  /// group, unless it already keeps it because the peers were unhealthy too.
+  /// group, unless it is a last resort, or already keeps it because the peers were unhealthy too.
   func mayStay(though ineligibility: Ineligibility, _ context: Context) -> Bool {
     guard settings.whenAllFail == .keep, ineligibility.isOfProbe else { return false }
     // A node that drains is healthy, and takes the group back even in maintenance.
     guard peers.drainers(context).isEmpty else { return false }
     let isKept: Bool =
-      state.mastership?.keptThough != nil || isEntitledToKeep
+      state.mastership?.keepsUnhealthy == true || isEntitled(context)
       || ownership.isInterrupted && ownership.record.service == .keeping
       || !probes.postponed(context).isEmpty
     let others = peers.liveMembers(of: settings, context)
@@ -206,6 +206,8 @@ extension Group {
 
   /// Keeps the group although this master is ineligible, and logs and reports the cause.
   private mutating func stay(though ineligibility: Ineligibility, _ pass: inout Pass) {
+    let isUnhealthy: Bool = !probes.hasOnlyTroubles
+    state.updateMastership { $0.keepsUnhealthy = isUnhealthy }
     guard case .master(let mastership) = state, mastership.keptThough != ineligibility else { return }
     if mastership.keptThough == nil { pass.journal(.group(settings.name, .kept(though: ineligibility))) }
     state.updateMastership { $0.keptThough = ineligibility }

@@ -167,7 +167,8 @@ extension Group {
     let name: String = context.names[node]
     if let refusal = refusalOfFormerPrimary(node, context) { return refusal }
     guard node != context.here else {
-      guard let ineligibility = ineligibility(context), ineligibility != .awaitsOperator,
+      let isNeeded: Bool = isLastResort(context) && peers.incumbent(context) == nil && !peers.hasEligibleNode(context)
+      guard let ineligibility = ineligibility(context, ignoringProbes: isNeeded), ineligibility != .awaitsOperator,
         !sharesAllFailures(node, context)
       else { return nil }
       return "\(name) is not eligible for \(settings.name): \(ineligibility)"

@@ -60,7 +60,8 @@ extension Group {
     record.excusesStall = probes.health.excusesStall
     record.awaitsHook = isMaster && context.hooks.isRunning && !settings.hooks.isEmpty && !probes.health.testsService
     if ineligibility?.isOfProbe == true, mayKeep(context) {
-      record.keeping = KeepingRecord(lastTerm: ownership.record.masterTerm, isEntitled: isEntitledToKeep)
+      record.keeping = KeepingRecord(lastTerm: ownership.record.masterTerm, isEntitled: isEntitled(context))
+      record.keeping?.isLastResort = isLastResort(context)
     }
     if damping.isActive, let end = dampedFailback(context) {
       record.dampedSeconds = UInt16(clamping: (end - context.now + .milliseconds(999)).components.seconds)
@@ -141,7 +142,7 @@ extension Group {
       handoverOnly: handovers.policy.status(settings, peers, context),
       primaries: primary.isActive ? primary.conflict : nil,
       health: health,
-      excuses: probes.excuses(isMaster: isMaster, context).merging(
+      excuses: probes.excuses(isMaster: isMaster, isLastResort: isLastResort(context), context).merging(
         primary.fullProbes.map { ($0, Excuse(.fullDatabase)) }
       ) { $1 },
       fullProbes: primary.fullProbes.union(settings.probes.map(\.name).filter(probes.full.contains)),

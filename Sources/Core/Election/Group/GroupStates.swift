@@ -46,6 +46,8 @@ package struct Mastership: Hashable, Codable, Sendable {
   var hookRun: MasterHookRun?
   /// The ineligibility despite which the group stays here, since no live node is eligible.
   package internal(set) var keptThough: Ineligibility?
+  /// Whether that is more than a host's trouble, so that all nodes were heard to be unhealthy.
+  var keepsUnhealthy: Bool = false
 
   init(since: Instant, phase: Phase) {
     self.since = since

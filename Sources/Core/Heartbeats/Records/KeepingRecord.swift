@@ -7,6 +7,8 @@ package struct KeepingRecord: Hashable, Codable, Sendable {
   /// Whether the node has been unhealthy together with a master that it heard, or has been that master. Its failure is
   /// then no sign that it is cut off, so it may take over.
   package var isEntitled: Bool
+  /// Whether its service is healthy, and only its host lacks disk space or its network. Such a node is entitled too.
+  package var isLastResort: Bool = false
 
   package init(lastTerm: UInt64 = 0, isEntitled: Bool = false) {
     (self.lastTerm, self.isEntitled) = (lastTerm, isEntitled)

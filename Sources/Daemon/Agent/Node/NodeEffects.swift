@@ -59,7 +59,7 @@ final class NodeEffects: EffectHandler {
     case .keepHandoverOnly(let group, let record): services.store.keepHandoverOnly(record, of: group)
     case .keepSharedFailures(let group, let probes):
       services.store.keepSharedFailures(probes, of: group)
-      outages.note(shared: probes, of: group, for: driver)
+      outages.noteExcusedProbes(of: group, for: driver)
     case .askLinks:
       outages.noteLinks(for: driver)
       return host?.carryOut(effect, for: driver)

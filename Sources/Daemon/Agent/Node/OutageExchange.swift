@@ -61,9 +61,9 @@ final class OutageExchange {
     if !ledger.found.isEmpty { setTimer(for: driver) }
   }
 
-  func note(shared probes: [String], of group: WireID, for driver: NodeDriver) {
+  func noteExcusedProbes(of group: WireID, for driver: NodeDriver) {
     guard let name = driver.settings(of: group)?.name else { return }
-    ledger.note(shared: probes, of: name, at: BootClock.now)
+    ledger.note(shared: driver.excusedProbes(of: group), of: name, at: BootClock.now)
     review([name], for: driver)
   }
 
@@ -82,7 +82,7 @@ final class OutageExchange {
     case .group(_, .addressFault): noteLinks(for: driver)
     // No effect announces the shared failures that were read from the state file.
     case .group(let group, .transition(_, .master, _, _)), .group(let group, .probeChanged):
-      ledger.note(shared: driver.sharedProbes(of: WireID(name: group)), of: group, at: BootClock.now)
+      ledger.note(shared: driver.excusedProbes(of: WireID(name: group)), of: group, at: BootClock.now)
     case .peerAlive(let peer), .peerRestarted(let peer):
       // The peer closed this node's ongoing outages when it restarted or lost contact, so they are sent afresh.
       outboxes[peer]?.waiting.removeAll { $0.outage.length == nil }

@@ -53,6 +53,7 @@ struct ExcuseAccount {
     case .recheck: .recheck
     case .followsVIP: .followsVIP
     case .shared: .shared
+    case .lastResort: .lastResort
     }
   }
 }

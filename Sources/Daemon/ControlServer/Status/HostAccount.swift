@@ -164,6 +164,7 @@ struct HostAccount {
       return "a hook or provider cannot run"
     }
     if record.state == .master || record.awaitsOperator { return nil }
+    if record.state == .fault, record.keeping?.isLastResort == true { return nil }
     guard record.isEligible else { return Reason.text(code: record.reason) ?? "not eligible" }
     return record.state == .backup ? nil : "starting"
   }

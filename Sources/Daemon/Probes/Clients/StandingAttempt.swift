@@ -113,7 +113,7 @@ struct StandingAttempt {
     case .timeout:
       return .finish(timedOut(outcome))
     case .passed, .unreachable, .wrongStatus, .wrongBody, .malformed, .tls, .unexpected, .wrongRole, .exited,
-      .killed, .unmet, .notAsked, .reported:
+      .killed, .unmet, .lacksSpace, .notAsked, .reported:
       return .finish(ProbeResult(outcome: outcome))
     }
   }

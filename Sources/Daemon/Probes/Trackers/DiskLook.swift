@@ -54,13 +54,13 @@ struct Room {
     switch wanted {
     case .bytes(let bytes):
       guard bytesFree < bytes else { return nil }
-      return .unmet("\(path) has \(DiskWatch.Room.text(bytesFree)) free, less than \(wanted)")
+      return .lacksSpace("\(path) has \(DiskWatch.Room.text(bytesFree)) free, less than \(wanted)")
     case .percent(let percent):
       if let full = Self.percentUsed(used, free), 100 - full < Double(percent) {
-        return .unmet("\(path) is \(Int(full.rounded(.up))) % full")
+        return .lacksSpace("\(path) is \(Int(full.rounded(.up))) % full")
       }
       if let full = Self.percentUsed(usedFiles, freeFiles), 100 - full < Double(percent) {
-        return .unmet("\(path) has used \(Int(full.rounded(.up))) % of its inodes")
+        return .lacksSpace("\(path) has used \(Int(full.rounded(.up))) % of its inodes")
       }
       return nil
     }

@@ -28,6 +28,7 @@ extension ProbeReport {
     case .recheck: "\(failure), and the move waits\(end) for fresh results"
     case .followsVIP: "\(failure), and the move waits\(end), because the failure follows the VIP"
     case .shared: "probe \(name) began to fail on all nodes together, which moves nothing until it passes on one"
+    case .lastResort: "\(failure), so \(node) serves only while no other node can"
     case .other: "\(failure), which is excused\(end)"
     }
   }

@@ -39,6 +39,7 @@ extension GroupReport {
     standbys.map { serviceFailure(on: $0) == nil ? $0.node : "\($0.node) (probe fails)" }
       + manualStandbys.map { "\($0.node) (by handover)" }
       + replicas.map { "\($0.node) (once promoted)" }
+      + nodes.filter { $0.standsByUnhealthy == true }.map { "\($0.node) (probe fails)" }
   }
 
   /// Notes on moves that are under way or held back. None of them is a fault.

@@ -25,8 +25,20 @@ extension StopObstacle {
 extension GroupReport {
   /// The node that serves the group once this one has stopped. A stop prefers a node that has all VIPs.
   package func successor(afterStopOf node: String) -> GroupNodeReport? {
-    let candidates: [GroupNodeReport] = cover(for: node)
+    let unhealthy: [GroupNodeReport]? =
+      standbys.isEmpty && !isAnycast ? nodes.filter { $0.standsByUnhealthy == true } : nil
+    let candidates: [GroupNodeReport] = cover(for: node, among: unhealthy)
     return candidates.first { $0.missingAddresses == nil } ?? candidates.first
+  }
+
+  /// Whether a node fails only `gateway` or `interface` probes. It may take over once the others have stopped, but is no
+  /// successor to count on, since clients may not reach it.
+  package var hasNodeWithoutNetwork: Bool {
+    let network: [String] = probes.filter { $0.kind == .gateway || $0.kind == .interface }.map(\.name)
+    return nodes.contains { member in
+      let failing: [String] = member.probes.filter(\.outcome.isFailure).map(\.name)
+      return member.state == .fault && !failing.isEmpty && failing.allSatisfy(network.contains)
+    }
   }
 }
 

@@ -33,7 +33,9 @@ extension GroupReport {
   }
 
   /// The standbys that a handover, maintenance or failback may go to.
-  package var successors: [GroupNodeReport] { electedMaster.map(cover)?.filter { $0.missingAddresses == nil } ?? [] }
+  package var successors: [GroupNodeReport] {
+    electedMaster.map { cover(for: $0) }?.filter { $0.missingAddresses == nil } ?? []
+  }
 
   /// Why no planned move goes to a standby, where its state does not show that.
   package func obstacle(to standby: GroupNodeReport) -> String? {
@@ -55,8 +57,11 @@ extension GroupReport {
   var reachableServers: [String] { nodes.filter { $0.state == .master && $0.unrouted ?? 0 == 0 }.map(\.node) }
 
   /// The nodes on which clients would reach as many VIPs as on this one.
-  func cover(for node: String) -> [GroupNodeReport] {
-    let others: [GroupNodeReport] = isAnycast ? nodes.filter { $0.state == .master && $0.eligible == true } : standbys
+  ///
+  /// - Parameter candidates: The nodes to choose from, if not the healthy ones.
+  func cover(for node: String, among candidates: [GroupNodeReport]? = nil) -> [GroupNodeReport] {
+    let others: [GroupNodeReport] =
+      candidates ?? (isAnycast ? nodes.filter { $0.state == .master && $0.eligible == true } : standbys)
     // A VRRP master cannot choose its successor.
     return others.prefix(safety == .vrrp ? 1 : .max).filter {
       $0.node != node && $0.unreachable <= member(node)?.unreachable ?? 0 && handicap(of: $0, beside: node) == nil
@@ -95,7 +100,7 @@ extension GroupReport {
     }
     guard let next = nextMaster else {
       if !needsVote(of: master), nodes.contains(where: { $0.standsByUnhealthy == true }) {
-        return "\(start) another node takes over, but its probes fail too"
+        return "\(start) another node takes over, although a probe fails there"
       }
       return
         "\(start) the VIPs go down\(hasUnknownStandbys ? " unless another VRRP router takes over" : ": there is no standby")"

@@ -8,6 +8,7 @@ package struct ExcuseReport: Codable, Hashable, Sendable {
     case fullDatabase = "full-database"
     case notRun = "not-run"
     case followsVIP = "follows-vip"
+    case lastResort = "last-resort"
     /// A cause that only a later release knows.
     case other
 

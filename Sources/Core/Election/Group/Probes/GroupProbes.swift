@@ -14,6 +14,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   var reprieves = Reprieves()
   var stale = StaleProbes()
   var shared = SharedFailures()
+  private(set) var troubles = HostTroubles()
   var following = FollowingFailures()
   private(set) var full = FullServices()
 
@@ -42,8 +43,16 @@ struct GroupProbes: Hashable, Codable, Sendable {
     return probe?.state == .failing ? probe : nil
   }
 
-  /// The health without the failures that all nodes share.
-  var ownHealth: GroupHealth { shared.names.isEmpty ? health : health.leavingOut(shared.names) }
+  /// The probes whose failure does not say that the service here is worse than elsewhere.
+  var excused: [String] { (shared.names.filter { !troubles.crashes.contains($0) } + troubles.names).uniqued() }
+
+  /// The health without the failures that all nodes share, and without the host's troubles.
+  var ownHealth: GroupHealth { health.leavingOut(excused) }
+
+  /// Whether the probes make this node ineligible, and would not without the host's troubles.
+  var hasOnlyTroubles: Bool {
+    !troubles.names.isEmpty && !health.isEligible && health.leavingOut(troubles.names).isEligible
+  }
 
   /// Whether a failure follows the VIP, or may turn out to when a hook's grace period ends.
   var holdsFailback: Bool { following.isActive || following.isSuspected && reprieves.isActive }
@@ -83,9 +92,10 @@ struct GroupProbes: Hashable, Codable, Sendable {
     _ peers: PeerTable,
     _ pass: inout Pass
   ) {
-    let former: [String] = shared.names
-    if settings.comparesVerdicts, settings.priorities[pass.here] != nil {
-      let table = VerdictTable(health, settings, peers, pass.context)
+    let former: ([String], [String], [String]) = (shared.names, troubles.names, troubles.crashes)
+    let keeps: Bool = settings.keepsUnhealthy && settings.priorities[pass.here] != nil
+    let table: VerdictTable? = keeps ? VerdictTable(health, settings, peers, pass.context) : nil
+    if let table, settings.comparesVerdicts {
       shared.review(settings.probes, table, at: pass.now)
       let isWanted: Bool = !suspects(pass.context).isEmpty
       following.evidence.review(
@@ -107,7 +117,13 @@ struct GroupProbes: Hashable, Codable, Sendable {
       shared = SharedFailures()
       following = FollowingFailures()
     }
-    guard shared.names != former else { return }
+    if let table {
+      let members: [Int] = peers.members(of: settings, pass.context)
+      troubles.review(health, shared: shared.names, table, peers: members, pass.context)
+    } else {
+      troubles = HostTroubles()
+    }
+    guard (shared.names, troubles.names, troubles.crashes) != former else { return }
     pass.emit(.keepSharedFailures(group: group, shared.names))
     pass.tellPeers()
   }
@@ -140,11 +156,14 @@ struct GroupProbes: Hashable, Codable, Sendable {
   }
 
   /// Why the latest failures of some probes do not move the group.
-  func excuses(isMaster: Bool, _ context: Context) -> [String: Excuse] {
+  ///
+  /// - Parameter isLastResort: Whether this node serves despite the host's troubles if no other can.
+  func excuses(isMaster: Bool, isLastResort: Bool, _ context: Context) -> [String: Excuse] {
     let postponed: [String: Instant] = isMaster ? postponed(context) : [:]
     return health.probes.reduce(into: [:]) { excuses, probe in
       let name: String = probe.specification.name
       excuses[name] = postponed[name].map { Excuse(.followsVIP, until: $0) } ?? excuse(of: probe, context)
+      if isLastResort, excuses[name] == nil, troubles.names.contains(name) { excuses[name] = Excuse(.lastResort) }
     }
   }
 
@@ -152,7 +171,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
     let specification: ProbeSpecification = probe.specification
     if let excuse = stale.excuse(of: specification.name, at: context.now) { return excuse }
     if probe.state == .failing {
-      if shared.names.contains(specification.name) { return Excuse(.shared) }
+      if shared.names.contains(specification.name), excused.contains(specification.name) { return Excuse(.shared) }
       return specification.consequence == .ignore ? nil : recheck.deadline.map { Excuse(.recheck, until: $0) }
     }
     if let excuse = reprieves.excuse(of: probe, context.hooks) { return excuse }
@@ -249,8 +268,11 @@ struct GroupProbes: Hashable, Codable, Sendable {
 }
 
 extension GroupSettings {
+  /// Whether a node may serve although a probe fails.
+  fileprivate var keepsUnhealthy: Bool { whenAllFail == .keep && !probes.isEmpty && vrrp == nil }
+
   /// Whether other nodes' verdicts can keep a failing probe from moving the group.
-  var comparesVerdicts: Bool { whenAllFail == .keep && !probes.isEmpty && vrrp == nil && !delivery.isAnycast }
+  var comparesVerdicts: Bool { keepsUnhealthy && !delivery.isAnycast }
 }
 
 extension RiseFall {

@@ -165,7 +165,10 @@ struct Recheck: Hashable, Codable, Sendable {
     else { return reply = nil }
     let passing: [GroupHealth.Probe] = health.probes(askedBy: master).filter { $0.state == .passing }
     if reply?.master != pass.context.ids[node] || reply?.round != asked {
-      let results = FreshResults(of: passing, in: group, since: pass.now, &pass)
+      // A service that still answers here, although the probe fails, may have stopped on all nodes.
+      let answering: [GroupHealth.Probe] = zip(health.probes, health.verdicts(of: master))
+        .filter { $0.judgement.verdict.isAnswer && $1 == .refused }.map(\.0)
+      let results = FreshResults(of: passing + answering, in: group, since: pass.now, &pass)
       let passed: [String] = passing.filter { $0.hasPassedLately(at: pass.now) }.map(\.specification.name)
       reply = Reply(master: pass.context.ids[node], round: asked, results: results, passed: Set(passed))
     }
@@ -181,6 +184,10 @@ struct Recheck: Hashable, Codable, Sendable {
 }
 
 extension GroupHealth {
+  fileprivate func verdicts(of peer: GroupRecord) -> [ProbeVerdict] {
+    Self.unpackVerdicts(peer.verdicts, count: probes.count)
+  }
+
   /// Returns the probes whose failure can lower the priority (`.weight`) or make the node ineligible (`.failure`).
   fileprivate func probes(for occasion: Recheck.Occasion) -> [Probe] {
     probes.filter { probe in
@@ -198,7 +205,7 @@ extension GroupHealth {
     guard master.reason == Reason.ineligible(.probeFailing(name: "", outcome: .refused)).code else {
       return probes(for: .weight)
     }
-    let verdicts: [ProbeVerdict] = Self.unpackVerdicts(master.verdicts, count: probes.count)
+    let verdicts: [ProbeVerdict] = verdicts(of: master)
     // The failure may turn out to be shared. A master that would then keep the group may still move it for a weight.
     let candidates: [Probe] = probes(for: .failure) + (master.keeping == nil ? [] : probes(for: .weight))
     // The verdicts never show what peers have found. That matters unless the master itself fails a required probe that

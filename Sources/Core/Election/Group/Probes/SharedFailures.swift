@@ -68,7 +68,7 @@ struct SharedFailures: Hashable, Codable, Sendable {
 
 extension ProbeSpecification {
   /// Operators use a `file` probe to take a node out of service. Equal weights cancel out by themselves.
-  fileprivate var canBeShared: Bool {
+  var canBeShared: Bool {
     if case .watch(.file) = kind { return false }
     return !kind.asksRole && (consequence == .ineligible || consequence == .judged)
   }

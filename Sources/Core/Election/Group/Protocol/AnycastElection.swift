@@ -57,7 +57,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
   }
 
   /// Whether the record's sender serves in spite of failing probes, and is not in maintenance.
-  private static func isKeeping(_ record: GroupRecord?) -> Bool {
+  static func isKeeping(_ record: GroupRecord?) -> Bool {
     // `keptThough` has the same wire code for every cause, so the argument is arbitrary.
     record?.reason == Reason.keptThough(.maintenance).code
   }
@@ -106,6 +106,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
   mutating func reviewCourse(
     for ineligibility: Ineligibility?,
     lacking: Int,
+    isLastResort: Bool,
     _ settings: GroupSettings,
     _ peers: PeerTable,
     _ pass: inout Pass
@@ -119,7 +120,7 @@ struct AnycastElection: Hashable, Codable, Sendable {
       return .keep(cause)
     }
     if cause.isOfProbe, settings.whenAllFail == .keep {
-      if isNeededUnhealthy(lacking: lacking, settings, peers, pass.context) {
+      if isNeededUnhealthy(lacking: lacking, isLastResort: isLastResort, settings, peers, pass.context) {
         (withdrawnAt, relievedAt, hasKept) = (nil, nil, true)
         return .keep(cause)
       }
@@ -147,14 +148,23 @@ struct AnycastElection: Hashable, Codable, Sendable {
   /// Whether this unhealthy node must keep serving, because no healthy node serves its VIPs. In maintenance, it also
   /// leaves them to another unhealthy node. A node that hears no other member may be cut off, and does not begin to
   /// keep the group.
-  private func isNeededUnhealthy(lacking: Int, _ settings: GroupSettings, _ peers: PeerTable, _ context: Context)
+  private func isNeededUnhealthy(
+    lacking: Int,
+    isLastResort: Bool,
+    _ settings: GroupSettings,
+    _ peers: PeerTable,
+    _ context: Context
+  )
     -> Bool
   {
     let members: [Int] = peers.members(of: settings, context)
-    guard hasKept || members.isEmpty || members.contains(where: { context.peers[$0].isAlive }) else { return false }
+    guard hasKept || isLastResort || members.isEmpty || members.contains(where: { context.peers[$0].isAlive }) else {
+      return false
+    }
     return !peers.masters(context).contains { node in
       guard let record = peers[node].record, Int(record.lacking) <= lacking else { return false }
       return Self.isServing(record) || context.isInMaintenance && Self.isKeeping(record)
+        || !isLastResort && record.keeping?.isLastResort == true
     }
   }
 

@@ -22,6 +22,8 @@ package struct Excuse: Hashable, Codable, Sendable {
     case followsVIP = "follows-vip"
     /// The probe has failed on all nodes together, so the other probes decide.
     case shared
+    /// The host lacks disk space or its network, which bars it only while another node can serve.
+    case lastResort = "last-resort"
   }
 
   package let cause: Cause

@@ -109,7 +109,7 @@ final class NodeDriver: HeartbeatReceiver {
   }
   /// Returns a group's health according to its probes, or nil if the group is not configured.
   func health(of group: WireID) -> GroupHealth? { node.ask(group) { $0.health } }
-  func sharedProbes(of group: WireID) -> [String] { node.ask(group) { $0.sharedProbes } ?? [] }
+  func excusedProbes(of group: WireID) -> [String] { node.ask(group) { $0.excusedProbes } ?? [] }
   var linkSilences: [LinkSilence] { ask { $0.linkSilences } }
   /// Returns when a peer's agent was last heard, or nil if it never was.
   func lastHeard(_ peer: String) -> Instant? {

@@ -32,7 +32,10 @@ struct AnnounceStop: ParsableCommand {
   static func lines(before action: Action, of unit: String, groups: [GroupReport]) -> [String] {
     let effect: String = action == .stop ? "go down when \(unit) stops" : "are down while \(unit) restarts"
     let warnings: [String] = groups.compactMap { (group: GroupReport) -> String? in
-      group.stopObstacle.map { "warning: group \(group.name) has no \(cause($0)) \(effect)" }
+      if group.stopObstacle == .noStandby, group.hasNodeWithoutNetwork {
+        return "warning: the standby of group \(group.name) lacks its network, so the VIPs may be down without \(unit)"
+      }
+      return group.stopObstacle.map { "warning: group \(group.name) has no \(cause($0)) \(effect)" }
     }
     guard groups.contains(where: { $0.state == .master && $0.drainMilliseconds != 0 }) else { return warnings }
     let doing: String = action == .stop ? "stopping" : "restarting"
