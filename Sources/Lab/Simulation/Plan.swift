@@ -42,6 +42,8 @@ package struct Plan: Hashable, Sendable {
   package var defaultProbe: DefaultProbe?
   /// Whether `load` joins it, as a probe of something outside the host, such as its router.
   package var hasSecondProbe: Bool = false
+  /// Makes that probe a host check.
+  var hostCheck: HostCheck?
   /// Whether `http` costs 80 points instead of the group.
   package var hasWeight: Bool = false
   /// Whether it has `when-full: fail`.
@@ -101,6 +103,13 @@ package struct Plan: Hashable, Sendable {
 
   /// An `http` probe holds a connection, and so bypasses `fall` when the service dies. A `tcp` probe only counts.
   package enum DefaultProbe: String, Hashable, Sendable, CaseIterable { case http, tcp }
+
+  /// While a `disk` is `erring`, it only lacks space.
+  enum HostCheck: String, Hashable, Sendable, CaseIterable {
+    case gateway, disk
+
+    var keys: String { self == .disk ? "disk: /var/log, free: 10%" : "gateway: 10.1.0.254" }
+  }
 
   package init() {}
 
@@ -253,7 +262,7 @@ package struct Plan: Hashable, Sendable {
     let options: String =
       (hasWeight ? ", weight: -80" : "") + (debounce > .zero ? ", debounce: \(debounce.spelled)" : "")
       + (failsWhenFull ? ", when-full: fail" : "")
-    let second: String = hasSecondProbe ? ", load: { tcp: 10.1.0.254:81 }" : ""
+    let second: String = hasSecondProbe ? ", load: { \(hostCheck?.keys ?? "tcp: 10.1.0.254:81") }" : ""
     if followsPrimary {
       return [
         "    probes: { http: { redis: 127.0.0.1:6379, role: primary, interval: \(probeInterval.spelled)\(options) }\(second) }"

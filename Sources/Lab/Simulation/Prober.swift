@@ -96,6 +96,7 @@ final class Prober {
     case .well where load(world) == .shedding:
       return ProbeResult(outcome: .closed, isDecisive: isConnected && specification.whenFull == .fail)
     case .hung: return ProbeResult(outcome: .timeout(.answer))
+    case .erring where specification.checksDisk: return ProbeResult(outcome: .lacksSpace("the disk is full"))
     case .erring: return ProbeResult(outcome: .unexpected("an error"))
     default: return database(world) ?? ProbeResult(outcome: .passed(span))
     }

@@ -90,6 +90,7 @@ package struct Scenario: Hashable, Sendable {
     case "manual": plan.manual = words.hosts()
     case "probes": plan.hasProbes = words.isOn() ?? plan.hasProbes
     case "default-probe": plan.defaultProbe = words.choice(Plan.DefaultProbe.self) ?? plan.defaultProbe
+    case "host-check": plan.hostCheck = words.choice(Plan.HostCheck.self) ?? plan.hostCheck
     case "second-probe": plan.hasSecondProbe = words.isOn() ?? plan.hasSecondProbe
     case "fail-when-full": plan.failsWhenFull = words.isOn() ?? plan.failsWhenFull
     case "weight": plan.hasWeight = words.isOn() ?? plan.hasWeight
@@ -145,6 +146,7 @@ package struct Scenario: Hashable, Sendable {
     if let probe = plan.defaultProbe { lines.append("default-probe \(probe.rawValue)") }
     if plan.debounce > .zero { lines.append("debounce \(plan.debounce.spelled)") }
     if plan.hasSecondProbe { lines.append("second-probe on") }
+    if let check = plan.hostCheck { lines.append("host-check \(check.rawValue)") }
     if plan.failsWhenFull { lines.append("fail-when-full on") }
     if plan.hasWeight { lines.append("weight on") }
     if plan.followsPrimary { lines.append("primary on") }
