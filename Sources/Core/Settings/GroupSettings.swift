@@ -47,6 +47,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   package var preempt: Bool
   /// How long a returning node must be healthy before it asks for the group.
   package var preemptDelay: Duration
+  /// Whether a node that has just started gives IPVS `syncTime` to send it the connections, before it asks for the group.
+  package var awaitsConnectionSync: Bool = false
   /// The probes of the local service.
   package var probes: [ProbeSpecification]
   /// The `require` rule over the probes; nil if each probe counts alone.
@@ -119,7 +121,7 @@ package struct GroupSettings: Hashable, Codable, Sendable {
   /// Whether only the host of a database's primary may have the addresses.
   package var followsPrimary: Bool { probes.need(under: rule) { $0.role == .primary } }
   /// Whether a master that has served longer stays when it meets a better one: failback is off, or has to wait.
-  package var keepsMaster: Bool { !preempt || preemptDelay > .zero }
+  package var keepsMaster: Bool { !preempt || preemptDelay > .zero || awaitsConnectionSync }
   /// Routes and rules, in the order in which they are added.
   package var routing: [RoutingEntry] { routes.map(RoutingEntry.route) + rules.map(RoutingEntry.rule) }
   /// The interface that carries an address for its virtual MAC address; nil when it has none.
@@ -141,6 +143,8 @@ package struct GroupSettings: Hashable, Codable, Sendable {
 
   /// The most probes a group may have: a heartbeat carries four bits for each in one 64-bit word.
   package static let maximumProbes = 16
+  /// By default IPVS syncs every 50th packet of a connection, two seconds late. This suffices for one packet a second.
+  package static let syncTime: Duration = .seconds(55)
 }
 
 extension GroupSettings {

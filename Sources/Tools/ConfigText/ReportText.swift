@@ -216,6 +216,19 @@ extension ConfigurationReport.Group {
     }
   }
 
+  /// When a higher-ranked node takes the group back; nil if it does so at once.
+  private var failback: String? {
+    if settings.followsPrimary, !settings.delivery.isAnycast {
+      return "never: the VIPs follow the primary, and do not return to a former one"
+    }
+    if !settings.preempt { return "never: the current master keeps the group (preempt: false)" }
+    if settings.preemptDelay > .zero {
+      return "after a higher-ranked node has been healthy for \(settings.preemptDelay.readable)"
+    }
+    guard settings.awaitsConnectionSync else { return nil }
+    return "\(GroupSettings.syncTime.readable) after a node's start, so that IPVS can sync the connections"
+  }
+
   /// - Parameter routes: The text about the group's routes.
   fileprivate func lines(wait: Duration, routes: [String]) -> [String] {
     var lines = ["Group \(settings.name)"]
@@ -227,15 +240,7 @@ extension ConfigurationReport.Group {
     }
     lines += providerLines + nodeLines + routes
     if let router = settings.vrrp { lines += router.lines }
-    if settings.followsPrimary, !settings.delivery.isAnycast {
-      lines.append(
-        "  failback  never: the VIPs follow the primary, and do not return to a former one"
-      )
-    } else if !settings.preempt {
-      lines.append("  failback  never: the current master keeps the group (preempt: false)")
-    } else if settings.preemptDelay > .zero {
-      lines.append("  failback  after a higher-ranked node has been healthy for \(settings.preemptDelay.readable)")
-    }
+    if let failback { lines.append("  failback  \(failback)") }
     lines += drainLines
     if settings.rideThrough > .zero {
       lines.append(

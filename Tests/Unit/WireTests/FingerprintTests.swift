@@ -113,7 +113,7 @@ struct FingerprintTests {
         "preferred": { $0.preferred = Set($0.virtualAddresses) },
         "priorities": { $0.priorities.reverse() }, "preempt": { $0.preempt = false },
         "preemptDelay": { $0.preemptDelay = .zero }, "probes": { $0.probes = [] }, "rule": { $0.rule = .probe("port") },
-        "whenAllFail": { $0.whenAllFail = .drop },
+        "whenAllFail": { $0.whenAllFail = .drop }, "awaitsConnectionSync": { $0.awaitsConnectionSync = true },
         "resetsConnections": { $0.resetsConnections = false },
         "rideThrough": { ($0.rideThrough, $0.isRideThroughDefault) = (.seconds(5), false) },
         "isRideThroughDefault": { $0.isRideThroughDefault = false },

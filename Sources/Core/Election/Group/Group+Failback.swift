@@ -6,12 +6,25 @@ import Heartbeats
 import Settings
 
 extension Group {
-  /// Returns when this node will have been eligible for long enough to preempt, given `preempt-delay` and damping. Nil
-  /// while it is ineligible.
+  /// Returns when this node will have been eligible for long enough to preempt, given `preempt-delay`, connection
+  /// sync and damping. Nil while it is ineligible.
   func provenAt(_ context: Context) -> Instant? {
     guard let candidacy = promotion.candidacy else { return nil }
     let delayed: Instant = max(candidacy.since, since) + settings.preemptDelay
-    return max(delayed, dampedUntil(context) ?? delayed)
+    return max(delayed, dampedUntil(context) ?? delayed, syncedAt(context) ?? delayed)
+  }
+
+  /// When this node has listened to IPVS connection sync for long enough. Nil if it need not wait: a master in trouble
+  /// is replaced at once.
+  private func syncedAt(_ context: Context) -> Instant? {
+    guard settings.awaitsConnectionSync, hasHealthyMaster(context) else { return nil }
+    return context.reachSince.map { $0 + GroupSettings.syncTime }
+  }
+
+  /// Whether a Baton node is master that is eligible, has all VIPs, and has lost no priority to a probe.
+  private func hasHealthyMaster(_ context: Context) -> Bool {
+    guard let master = peers.incumbent(context).flatMap({ peers[$0].record }) else { return false }
+    return master.isEligible && master.lacking == 0 && master.effectivePriority >= master.priority
   }
 
   /// Starts or withdraws this node's request that the master hand the group over to it.
@@ -150,11 +163,7 @@ extension Group {
     }
     // With VRRP, damping applies only while a healthy Baton node is master: an unhealthy master cannot offer the group,
     // and the health of a foreign router is unknown.
-    if settings.vrrp != nil {
-      guard let master = peers.incumbent(context).flatMap({ peers[$0].record }), master.isEligible, master.lacking == 0,
-        master.effectivePriority >= master.priority
-      else { return nil }
-    }
+    if settings.vrrp != nil, !hasHealthyMaster(context) { return nil }
     return min(max(candidacy.rankedSince, since) + row.time, end)
   }
 

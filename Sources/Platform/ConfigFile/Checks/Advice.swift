@@ -27,7 +27,6 @@ struct Advice {
       adviseOnRanking(group, values, ranking)
       if !values.followsPrimary { adviseOnWeights(group, values, ranking) }
       adviseOnVRRP(group)
-      adviseOnFailback(group, values, ranking)
       if let delay = group.preemptDelay, !group.preempt {
         diagnostics.warning(
           at: delay.position,
@@ -118,22 +117,6 @@ struct Advice {
         "give the preferred node a higher priority"
       )
     }
-  }
-
-  /// IPVS syncs a connection only when a packet of it passes, and a node that starts cannot ask for the table.
-  private func adviseOnFailback(_ group: DraftGroup, _ values: GroupSettings, _ ranking: [Candidate]) {
-    let hasConnections: Bool = values.services.flatMap(\.traffic).contains {
-      if case .port(_, _, .udp) = $0 { false } else { true }
-    }
-    guard draft.connectionSync != nil, hasConnections, !values.keepsMaster,
-      let first: Candidate = ranking.dropLast().first(where: { !values.handoverOnly.contains($0.node) })
-    else { return }
-    diagnostics.warning(
-      at: group.preemptPosition ?? group.name.position,
-      "after a reboot, \(quoted(first.node)) takes group \(quoted(group.name.value)) back at once and breaks its idle "
-        + "connections, because `connection-sync` replicates a connection only when it carries traffic",
-      "write `preempt: false`, or a `preempt-delay` that is longer than connections stay idle, such as `15m`"
-    )
   }
 
   private func wayOut(_ first: Candidate, _ second: Candidate, isOnlyWeight: Bool) -> String {

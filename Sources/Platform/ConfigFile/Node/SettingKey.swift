@@ -65,6 +65,7 @@ extension SettingKey where Whole == GroupSettings {
       Self(GroupKey.priority, \.priorities),
       Self(GroupKey.preempt, \.preempt),
       Self(GroupKey.preemptDelay, \.preemptDelay),
+      Self(GroupKey.preemptDelay, \.awaitsConnectionSync),
       Self(GroupKey.handoverOnly, \.handoverOnly),
       Self(GroupKey.safety, \.safety),
       Self(GroupKey.safety, \.isSafetyDefault),

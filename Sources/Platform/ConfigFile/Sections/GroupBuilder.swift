@@ -42,6 +42,9 @@ struct GroupBuilder {
     }
     if !settings.supports(.keepUnhealthy) { settings.whenAllFail = .drop }
     settings.applyRoleDefaults(group)
+    settings.awaitsConnectionSync =
+      draft.connectionSync != nil && !group.services.isEmpty && group.preemptDelay == nil
+      && settings.supports(.preemption)
     let isHarmless = settings.mayMoveTwice && settings.obstacleToRideThrough(isGated: draft.gate) == nil
     settings.rideThrough = group.rideThrough?.value ?? (isHarmless ? GroupSettings.defaultRideThrough : .zero)
     settings.isRideThroughDefault = group.rideThrough == nil

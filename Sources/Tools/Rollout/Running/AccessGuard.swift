@@ -64,7 +64,8 @@ struct AccessGuard {
     while console.now - began < Self.timeout, let daemon = try host.daemon(at: step.host.place) {
       let isPending: Bool = settings.groups.contains { (group: GroupSettings) -> Bool in
         guard let state = daemon.groups[group.name], state.master != step.node else { return false }
-        let preempts: Bool = group.preempt && group.preemptDelay < Self.timeout && !state.hasManualHandover
+        let preempts: Bool =
+          group.preempt && group.preemptDelay < Self.timeout && !group.awaitsConnectionSync && !state.hasManualHandover
         return state.master == nil || preempts && group.ranking(of: settings.nodes).first?.node == step.node
       }
       guard isPending else { return }
