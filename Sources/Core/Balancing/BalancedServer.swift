@@ -11,6 +11,8 @@ package struct BalancedServer: Hashable, Sendable {
   var unprobedSince: Instant?
   /// Set while `baton drain` keeps new connections away from the server.
   package internal(set) var drain: Drain?
+  /// The revision of the latest command that began or ended a drain, on any node; 0 if there was none.
+  package internal(set) var drainRevision: UInt64 = 0
   /// When the server's slow start began; nil once it has its full weight.
   package internal(set) var growsSince: Instant?
   /// How many connections it had when the kernel was last asked; nil when the kernel does not have it.

@@ -68,6 +68,18 @@ package struct Balancer: Hashable, Sendable {
     return servers.contains { $0.isFit && $0.judgement.lastOutcome?.isSuccess == true }
   }
 
+  /// Applies a `baton drain` that was given on any node, unless this or a later one is known.
+  ///
+  /// - Parameter left: How long the drain lasts. Zero or less ends it, and nil gives it no end.
+  package mutating func order(_ server: Endpoint, drainedFor left: Duration?, revision: UInt64, at now: Instant)
+    -> [BalanceEvent]
+  {
+    guard let index = index(of: server), revision > servers[index].drainRevision else { return [] }
+    servers[index].drainRevision = revision
+    if let left, left <= .zero { return resume(of: server, at: now) }
+    return drainServer(server, for: left, at: now)
+  }
+
   /// Stops new connections to a server for `span`, or indefinitely. If it is already drained, only the end time
   /// changes.
   package mutating func drainServer(_ server: Endpoint, for span: Duration?, at now: Instant) -> [BalanceEvent] {

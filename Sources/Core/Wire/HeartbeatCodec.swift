@@ -78,6 +78,7 @@ package struct HeartbeatCodec: Sendable {
     for record in heartbeat.groups { writer.write(record) }
     if let host = heartbeat.host { writer.write(host) }
     for notice in heartbeat.outages { writer.write(notice) }
+    for note in heartbeat.serverDrains { writer.write(note) }
     for note in heartbeat.links { writer.write(note) }
     if let standing = heartbeat.standing {
       writer.writeBlock(BlockType.standing.rawValue) { $0.write(standing.rawValue) }
@@ -181,6 +182,9 @@ package struct HeartbeatCodec: Sendable {
       if block.type == BlockType.uncertain.rawValue, var notice = block.value.readOutage() {
         notice.isUncertain = true
         heartbeat.outages.append(notice)
+      }
+      if block.type == BlockType.serverDrain.rawValue, let note = block.value.readServerDrain() {
+        heartbeat.serverDrains.append(note)
       }
       if block.type == BlockType.link.rawValue, let note = block.value.readLinkNote() { heartbeat.links.append(note) }
       if block.type == BlockType.standing.rawValue {

@@ -84,8 +84,13 @@ package final class RequestRouter: ControlHandler {
         balancing.report(report, refusals: refusals) { reply(.services($0)) }
       }
     case .drain(let request):
-      look(at: request.group, reply) { [balancing] report, refusals in
-        balancing.drainServer(request, report, refusals: refusals, reply)
+      look(at: request.group, reply) { [self] report, refusals in
+        balancing.drainServer(request, report, refusals: refusals) { [self] answer in
+          // A power failure right after the command must not lose the drain.
+          eventLoop.execute { [journal, eventLoop] in
+            journal.writer.confirmState(within: Self.diskTimeout, on: eventLoop).whenSuccess { _ in reply(answer) }
+          }
+        }
       }
     case .maintenance(let on, let seconds):
       ask(reply) { node in

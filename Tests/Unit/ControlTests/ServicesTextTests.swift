@@ -39,7 +39,7 @@ struct ServicesTextTests {
     let now = Samples.status.time
     #expect(
       serverDrainText(report, at: now) == """
-        10.0.0.13:80 of web/http gets no new connections from alpha until \(now + .seconds(600)), 10 min from now
+        10.0.0.13:80 of web/http gets no new connections until \(now + .seconds(600)), 10 min from now
         2 connections are open
 
         """
@@ -48,6 +48,8 @@ struct ServicesTextTests {
     report.service.state = .desperate
     #expect(serverDrainText(report, at: now).hasSuffix("all its connections have closed\nno other server is healthy\n"))
     report.server.drain = nil
-    #expect(serverDrainText(report, at: now) == "10.0.0.13:80 of web/http gets new connections from alpha again\n")
+    #expect(serverDrainText(report, at: now) == "10.0.0.13:80 of web/http gets new connections again\n")
+    report.unconfirmed = ["beta", "gamma"]
+    #expect(serverDrainText(report, at: now).contains("again\nnot confirmed by beta, gamma: "))
   }
 }

@@ -99,6 +99,8 @@ package enum BlockType: UInt8, CaseIterable, Sendable {
   case standing = 63
   /// The sender has replaced the receiver's file. In a heartbeat.
   case replacement = 64
+  /// The latest drain of a real server. In a heartbeat, as often as needed.
+  case serverDrain = 80
 
   /// Stands for the type in a set of types.
   package var bit: UInt128 { 1 << rawValue }

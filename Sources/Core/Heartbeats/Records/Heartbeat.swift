@@ -44,6 +44,8 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var host: HostRecord?
   /// Outages for the receiver's journal, which the daemon adds where there is room.
   package var outages: [OutageNotice] = []
+  /// Drains of real servers, which the daemon adds likewise.
+  package var serverDrains: [ServerDrainNote] = []
   package var links: [LinkNote] = []
   package var standing: FileStanding?
   package var replacement: ReplacementNotice?

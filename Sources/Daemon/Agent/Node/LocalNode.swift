@@ -27,11 +27,13 @@ final class LocalNode {
     driver = NodeDriver(node, on: eventLoop, host: effects)
     self.effects = effects
     driver.hearOutages = effects.outages.hear
+    driver.hearServerDrains = effects.serverDrains.hear
     driver.hearSessions = effects.outages.note(routed:for:)
   }
 
   /// A handle by which other threads reach this node through its event loop.
   var bound: NIOLoopBound<LocalNode> { NIOLoopBound(self, eventLoop: driver.eventLoop) }
+  var serverDrains: DrainExchange { effects.serverDrains }
   /// Nil for a witness.
   fileprivate var host: HostEffects? { effects.host }
 

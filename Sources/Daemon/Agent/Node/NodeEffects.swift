@@ -18,6 +18,7 @@ final class NodeEffects: EffectHandler {
   /// The paths on which sending heartbeats fails.
   private(set) var sending = SendingFaults()
   let outages: OutageExchange
+  let serverDrains: DrainExchange
   private let services: Services
   private let didLeave: @Sendable () -> Void
   private let events: EventBatch
@@ -37,6 +38,7 @@ final class NodeEffects: EffectHandler {
     self.services = services
     self.didLeave = didLeave
     outages = OutageExchange(node: node, services.journal)
+    serverDrains = DrainExchange(adopt: services.balancing.adopt)
     events = EventBatch { services.journal.note($0) }
   }
 
@@ -52,7 +54,8 @@ final class NodeEffects: EffectHandler {
     case .send(let heartbeat, let peer):
       // A challenge goes to a peer that is suspected to be dead, so it does not confirm the neighbour entry.
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
-      let loaded: Heartbeat = outages.loaded(heartbeat, to: peer, for: driver)
+      let withDrains: Heartbeat = serverDrains.loaded(heartbeat, to: peer, for: driver)
+      let loaded: Heartbeat = outages.loaded(withDrains, to: peer, for: driver)
       let cause = transport.send(loaded, to: peer, among: driver.peers, isConfirmed: isConfirmed)
       noteSending(cause, on: PeerPath(peer: peer, path: Int(heartbeat.path)), for: driver)
     case .keepOwner(let group, let record): services.store.keepOwner(record, of: group)

@@ -34,6 +34,7 @@ struct RunningHost {
     host.guardian.setPlan(Self.plan(settings, host, isGated: isGated))
     host.news.start(services.journal) { events in node.execute { $0.networkChanged(events) } }
     services.balancing.watchVerdicts { groups in node.execute { $0.driver.handle(.serversProbed(groups)) } }
+    services.balancing.connect(peers: DrainHandle(node: node))
     let start: @Sendable () throws(Errno) -> StartedProber = { [program = host.guardian.program] () throws(Errno) in
       try program.startProber()
     }

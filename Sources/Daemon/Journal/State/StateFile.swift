@@ -105,7 +105,7 @@ package struct StateFile: Codable, Equatable {
   private static let maximumSize = ConfigurationText.maximumSize * 8
 }
 
-/// A real server that `baton drain` has taken out.
+/// A real server that `baton drain` has taken out. It stays listed after the drain, since another node may have missed the end.
 package struct DrainedServer: Codable, Hashable, Sendable {
   package var group: String
   package var service: String
@@ -113,9 +113,12 @@ package struct DrainedServer: Codable, Hashable, Sendable {
   package var server: String
   /// When the drain ends, by the wall clock; nil if it is indefinite.
   package var until: Timestamp?
+  /// Orders the commands of all nodes; nil in a file of 0.5.0 or earlier.
+  package var revision: UInt64?
 
-  package init(group: String, service: String, server: String, until: Timestamp? = nil) {
+  package init(group: String, service: String, server: String, until: Timestamp? = nil, revision: UInt64? = nil) {
     (self.group, self.service, self.server, self.until) = (group, service, server, until)
+    self.revision = revision
   }
 }
 

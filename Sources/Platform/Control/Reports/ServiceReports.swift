@@ -151,11 +151,13 @@ package struct TrafficReport: Codable, Hashable, Sendable {
 
 /// The response to `drain`: the state of the server after its drain has begun or ended.
 package struct ServerDrainReport: Codable, Hashable, Sendable {
-  /// The node that was asked. A drain applies to that node only.
+  /// The node that was asked.
   package var node: String
   package var group: String
   package var service: ServiceReport
   package var server: ServerReport
+  /// The group's other nodes that have not confirmed the command; nil if all have.
+  @Nullable package var unconfirmed: [String]?
 
   package init(node: String, group: String, service: ServiceReport, server: ServerReport) {
     (self.node, self.group, self.service, self.server) = (node, group, service, server)

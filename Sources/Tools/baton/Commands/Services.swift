@@ -51,8 +51,8 @@ struct Drain: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Stop sending new connections to a real server, and let the open ones finish.",
     discussion: """
-      The drain lasts until --end or the time given with --for, and survives a restart of batond. It applies to this \
-      node only: drain the server on the standbys too if the group may fail over. Needs root.
+      The drain lasts until --end or the time given with --for, on all nodes of the group, and survives restarts \
+      and failovers. Needs root.
       """
   )
 

@@ -60,9 +60,13 @@ private func bytesCell(_ bytes: UInt64?) -> Cell {
 
 func serverDrainText(_ report: ServerDrainReport, at now: Timestamp) -> String {
   let place = "\(report.server.name) of \(report.group)/\(report.service.name)"
-  guard let drain = report.server.drain else { return "\(place) gets new connections from \(report.node) again\n" }
+  let unconfirmed: String =
+    report.unconfirmed.map {
+      "not confirmed by \($0.joined(separator: ", ")): a node catches up when it is back, but 0.5.0 needs the command itself\n"
+    } ?? ""
+  guard let drain = report.server.drain else { return "\(place) gets new connections again\n" + unconfirmed }
   let end = drain.until.map { " until \($0), \(($0 - now).readable) from now" } ?? " until `baton drain --end`"
-  var text = "\(place) gets no new connections from \(report.node)\(end)\n\(leftText(report.server))\n"
+  var text = "\(place) gets no new connections\(end)\n\(unconfirmed)\(leftText(report.server))\n"
   switch report.service.state {
   case .serving: break
   case .sorry:

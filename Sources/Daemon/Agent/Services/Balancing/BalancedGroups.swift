@@ -5,6 +5,7 @@ import Balancing
 import Base
 import Election
 import Health
+import Heartbeats
 import Journal
 import LinuxNetwork
 import Probes
@@ -14,6 +15,8 @@ import Settings
 struct BalancedGroups: Sendable {
   struct Group: Sendable {
     let settings: GroupSettings
+    /// The names of the other nodes that may hold the group.
+    let peers: [String]
     fileprivate(set) var services: [Balancer]
     /// The group's cached IPVS table; nil if it must be rebuilt.
     fileprivate var table: GroupServices?
@@ -21,6 +24,8 @@ struct BalancedGroups: Sendable {
 
   private(set) var groups: [Group] = []
   private var places: [ServiceName: (group: Int, service: Int)] = [:]
+  /// The servers by the keys that the other nodes know them by.
+  private var servers: [UInt64: (service: ServiceName, endpoint: Endpoint)] = [:]
   /// The services with a drain or a slow start. The timer visits only these, since there may be thousands of others.
   private var busy: Set<ServiceName> = []
 
@@ -57,13 +62,17 @@ struct BalancedGroups: Sendable {
         events += service.reconfigure(specification, at: now).map { ServiceEvent(name: name, change: $0) }
         return service
       }
-      return Group(settings: group, services: services)
+      let peers: [String] = settings.peers.filter { group.priorities[$0] != nil }.map { settings.nodes[$0].name }
+      return Group(settings: group, peers: peers, services: services)
     }
-    (places, busy) = ([:], [])
+    (places, servers, busy) = ([:], [:], [])
     for (index, group) in groups.enumerated() {
       for (position, service) in group.services.enumerated() {
         let name = ServiceName(group: group.settings.name, service: service.specification.name)
         places[name] = (index, position)
+        for server in service.servers.map(\.server) {
+          servers[DrainOrder.key(of: server, in: name)] = (name, server.endpoint)
+        }
         if service.isBusy { busy.insert(name) }
       }
     }
@@ -91,6 +100,12 @@ struct BalancedGroups: Sendable {
       }
     }
     return events
+  }
+
+  /// Applies another node's drain. Returns nil if the server is not configured here.
+  mutating func adopt(_ note: ServerDrainNote, at now: Instant) -> [ServiceEvent]? {
+    guard let server = servers[note.server] else { return nil }
+    return change(server.service) { $0.order(server.endpoint, drainedFor: note.left, revision: note.revision, at: now) }
   }
 
   /// Advances the timers of all services, and returns the resulting events.

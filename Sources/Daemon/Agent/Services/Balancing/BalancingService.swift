@@ -6,6 +6,7 @@ import Base
 import Control
 import ControlServer
 import Election
+import Heartbeats
 import Journal
 import LinuxNetwork
 import NIOCore
@@ -25,11 +26,21 @@ protocol ServiceTable: Sendable {
 
 extension Kernel: ServiceTable {}
 
+/// The other nodes' side of server drains.
+protocol DrainPeers: Sendable {
+  /// Sets the drains that the other nodes are to have.
+  func share(_ orders: [DrainOrder])
+  /// Waits briefly until the other nodes have a server's latest drain, and names those that have not confirmed it. The
+  /// completion may be called on any thread.
+  func confirm(_ server: UInt64, _ completion: @escaping @Sendable ([String]) -> Void)
+}
+
 /// The virtual services of this host. Any thread may call it; the work is done on the control loop.
 final class BalancingService: BalancerAccess {
   private struct State {
     var services = BalancedGroups()
     var kernel: (any ServiceTable)?
+    var peers: (any DrainPeers)?
     var sync: ServiceSync?
     var timer: RepeatedTask?
     /// The server drains saved by the previous agent, kept until their services are configured.
@@ -69,6 +80,13 @@ final class BalancingService: BalancerAccess {
     }
   }
 
+  func connect(peers: any DrainPeers) {
+    eventLoop.execute { [self] in
+      state.value.peers = peers
+      peers.share(state.value.services.drainOrders)
+    }
+  }
+
   /// Reports the anycast groups whose servers all have a verdict, whenever they change.
   func watchVerdicts(_ report: @escaping @Sendable (Set<WireID>) -> Void) {
     eventLoop.execute { [self] in
@@ -89,6 +107,7 @@ final class BalancingService: BalancerAccess {
       if settings.serviceSync != state.value.sync { state.value.kernel?.synchronize(settings.serviceSync) }
       state.value.sync = settings.serviceSync
       settle(events)
+      publishDrains()
       runTimer()
     }
   }
@@ -102,14 +121,29 @@ final class BalancingService: BalancerAccess {
     }
   }
 
+  /// Applies the drains that another node has sent. Does not block.
+  func adopt(_ notes: [ServerDrainNote]) {
+    let heard: Instant = BootClock.now
+    eventLoop.execute { [self] in
+      let events: [[ServiceEvent]] = notes.compactMap { state.value.services.adopt($0, at: heard) }
+      guard !events.isEmpty else { return }
+      settle(events.flatMap { $0 })
+      publishDrains()
+    }
+  }
+
   // MARK: On the control loop
 
-  /// Logs the events, saves changed drains, sends the table to the kernel, and reports newly probed anycast groups.
+  /// Saves the drains, and passes them to the other nodes.
+  private func publishDrains() {
+    let (orders, now): ([DrainOrder], Instant) = (state.value.services.drainOrders, BootClock.now)
+    keep(orders.map { DrainedServer($0, at: now) })
+    state.value.peers?.share(orders)
+  }
+
+  /// Logs the events, sends the table to the kernel, and reports newly probed anycast groups.
   private func settle(_ events: [ServiceEvent]) {
     events.forEach(note)
-    if events.contains(where: \.change.changesDrain) {
-      keep(state.value.services.drainedServers(at: BootClock.now))
-    }
     guard let kernel = state.value.kernel, !state.value.services.isEmpty || state.value.timer != nil else { return }
     kernel.balance(state.value.services.table(at: BootClock.now))
     // The kernel's thread works in order, so it has this table before the addresses of a group that waited for it.
@@ -127,7 +161,9 @@ final class BalancingService: BalancerAccess {
     } else if state.value.timer == nil {
       state.value.timer = eventLoop.scheduleRepeatedTask(initialDelay: Self.interval, delay: Self.interval) {
         [self] _ in
-        settle(state.value.services.advance(to: BootClock.now))
+        let ended: [ServiceEvent] = state.value.services.advance(to: BootClock.now)
+        settle(ended)
+        if !ended.isEmpty { publishDrains() }
         if state.value.services.isDraining { count { _ in } }
       }
     }
@@ -159,7 +195,7 @@ final class BalancingService: BalancerAccess {
     }
   }
 
-  /// Drains a real server, so that it gets no new connections, or resumes it.
+  /// Drains a real server on all nodes, so that it gets no new connections, or resumes it.
   func drainServer(
     _ request: ServerDrainRequest,
     _ status: StatusReport,
@@ -167,21 +203,28 @@ final class BalancingService: BalancerAccess {
     _ reply: @escaping @Sendable (Response) -> Void
   ) {
     do throws(Failure) {
-      let (name, server) = try state.value.services.find(request)
-      let now = BootClock.now
-      let events = state.value.services.change(name) { service in
-        request.isOn
-          ? service.drainServer(server, for: request.seconds.map { .seconds($0) }, at: now)
-          : service.resume(of: server, at: now)
+      let (name, found): (ServiceName, BalancedServer) = try state.value.services.find(request)
+      let server: Endpoint = found.server.endpoint
+      let left: Duration? = request.isOn ? request.seconds.map { Duration.seconds($0) } : Duration.zero
+      let revision: UInt64 = DrainOrder.revision(after: found.drainRevision)
+      let events: [ServiceEvent] = state.value.services.change(name) {
+        $0.order(server, drainedFor: left, revision: revision, at: BootClock.now)
       }
       settle(events)
-      // Changing only a drain's end time causes no event, so the drain has to be saved here.
-      if events.isEmpty { keep(state.value.services.drainedServers(at: now)) }
-      report(status, refusals: refusals) { report in
+      publishDrains()
+      report(status, refusals: refusals) { [self] report in
         guard let answer = ServerDrainReport(report, name, server) else {
           return reply(.failure(Failure(.refused, "\(name) was just removed from the configuration")))
         }
-        reply(.drain(answer))
+        guard let peers = state.value.peers else { return reply(.drain(answer)) }
+        // The reply waits for the other nodes, so that the drain outlives this host from then on.
+        peers.confirm(DrainOrder.key(of: found.server, in: name)) { [eventLoop] nodes in
+          eventLoop.execute {
+            var confirmed: ServerDrainReport = answer
+            confirmed.unconfirmed = nodes.isEmpty ? nil : nodes
+            reply(.drain(confirmed))
+          }
+        }
       }
     } catch {
       reply(.failure(error))

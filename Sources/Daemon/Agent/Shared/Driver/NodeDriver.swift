@@ -52,6 +52,8 @@ final class NodeDriver: HeartbeatReceiver {
   var recorder: FlightRecorder?
   /// Called with each heartbeat that carries outage notices, after the node has handled it.
   var hearOutages: ((Heartbeat, NodeDriver) -> Void)?
+  /// The same for drains of real servers.
+  var hearServerDrains: ((Heartbeat, NodeDriver) -> Void)?
   /// Called with the address families that have a BGP session, before the node is told of them.
   var hearSessions: ((Set<IPAddress.Family>, NodeDriver) -> Void)?
   private var timer: (at: Instant, task: NIOScheduledCallback)?
@@ -130,6 +132,7 @@ final class NodeDriver: HeartbeatReceiver {
   func receive(_ heartbeat: Heartbeat) {
     handle(.heartbeat(heartbeat))
     if !heartbeat.outages.isEmpty { hearOutages?(heartbeat, self) }
+    if !heartbeat.serverDrains.isEmpty { hearServerDrains?(heartbeat, self) }
   }
 
   /// Passes one input to the node, and carries out the resulting effects.
