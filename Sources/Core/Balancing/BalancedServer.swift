@@ -9,6 +9,10 @@ package struct BalancedServer: Hashable, Sendable {
   package internal(set) var judgement: RiseFall
   /// Since when its probe could not be run.
   var unprobedSince: Instant?
+  /// Since when it has been unhealthy.
+  var failingSince: Instant?
+  /// Whether it has gone on failing for so long that its clients should no longer wait for it.
+  var isGivenUp: Bool = false
   /// Set while `baton drain` keeps new connections away from the server.
   package internal(set) var drain: Drain?
   /// The revision of the latest command that began or ended a drain, on any node; 0 if there was none.
@@ -38,12 +42,24 @@ package struct BalancedServer: Hashable, Sendable {
   /// Whether it may get new connections.
   package var isFit: Bool { isHealthy && drain == nil && server.weight > 0 }
 
+  /// Call it after each probe result. Only a further failure gives a server up, so one that is recovering keeps its clients.
+  mutating func reviewFailure(after outcome: ProbeOutcome, at now: Instant) {
+    guard !isHealthy else { return (failingSince, isGivenUp) = (nil, false) }
+    let since: Instant = failingSince ?? now
+    failingSince = since
+    if outcome.isEvidence, !outcome.isSuccess, now - since >= Self.grace { isGivenUp = true }
+  }
+
+  /// TCP's retransmissions carry a connection through a failure of this length.
+  private static let grace: Duration = .seconds(5)
+
   /// Applies a changed configuration. The verdict is kept unless the probe was added or removed.
   mutating func reconfigure(_ new: ServerSpecification) {
     if let probe = new.probe, specification.probe != nil {
       judgement.reconfigure(probe)
     } else if new.probe != specification.probe {
       judgement = Self.judgement(new.probe)
+      (failingSince, isGivenUp) = (nil, false)
     }
     specification = new
   }

@@ -48,7 +48,9 @@ package struct Balancer: Hashable, Sendable {
     servers[index].unprobedSince = result.outcome.isEvidence ? nil : servers[index].unprobedSince ?? now
     let result: ProbeResult =
       isStale(servers[index], at: now) ? ProbeResult(outcome: .unmet("\(result.outcome)")) : result
-    guard let change = servers[index].judgement.record(result, at: now - Instant(nanoseconds: 0)) else { return [] }
+    let change: RiseFall.Change? = servers[index].judgement.record(result, at: now - Instant(nanoseconds: 0))
+    servers[index].reviewFailure(after: result.outcome, at: now)
+    guard let change else { return [] }
     let server = servers[index].server
     switch change.to {
     case .failing:
@@ -174,6 +176,13 @@ package struct Balancer: Hashable, Sendable {
         persistencePrefix: specification.persistencePrefix,
         servers: table
       )
+    }
+  }
+
+  /// The removed servers whose clients should no longer wait for them.
+  package func lostServers(at now: Instant) -> [LostServer] {
+    servers.filter { $0.isGivenUp && entry(of: $0, at: now) == nil }.flatMap { server in
+      specification.traffic.map { LostServer(server.server.endpoint, of: $0) }
     }
   }
 

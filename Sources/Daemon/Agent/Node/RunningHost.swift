@@ -19,6 +19,7 @@ struct RunningHost {
   /// Whether the lease gate is in force.
   private let isGated: Bool
   private let load: ProbeLoadWatch
+  private let stranded: StrandedClients
 
   /// Sends the guardian its cleanup plan, and routes network events and probe results to the node.
   init(
@@ -35,6 +36,16 @@ struct RunningHost {
     host.news.start(services.journal) { events in node.execute { $0.networkChanged(events) } }
     services.balancing.watchVerdicts { groups in node.execute { $0.driver.handle(.serversProbed(groups)) } }
     services.balancing.connect(peers: DrainHandle(node: node))
+    let stranded = StrandedClients(cluster: settings.cluster) { [journal = services.journal] in journal.warn($0) }
+    self.stranded = stranded
+    services.balancing.watchLosses { [kernel = host.kernel] lost in
+      guard !lost.isEmpty else { return kernel.perform { stranded.follow([]) } }
+      node.execute { local in
+        let held: [LostServers] = lost.filter { local.driver.holds(WireID(name: $0.group)) }
+        // The kernel's thread works in order, so by then the servers are gone and the VIPs are here.
+        kernel.perform { stranded.follow(held) }
+      }
+    }
     let start: @Sendable () throws(Errno) -> StartedProber = { [program = host.guardian.program] () throws(Errno) in
       try program.startProber()
     }
@@ -66,6 +77,7 @@ struct RunningHost {
   func close() throws {
     host.guardian.rest()
     try load.stop()
+    stranded.finish()
     host.kernel.finish()
     if let memory = host.guardian.program.memory { FlightMemory.clear(memory) }
     probes.stop()

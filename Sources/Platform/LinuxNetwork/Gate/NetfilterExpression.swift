@@ -55,6 +55,8 @@ enum NetfilterExpression {
   case drop
   /// Drops a TCP segment, and answers it with a reset.
   case reset
+  /// Drops a packet in the family `inet`, and answers it with ICMP "port unreachable".
+  case unreachable
 
   /// Serialises this expression as an element of a rule's expression list.
   func put(into message: inout NetfilterMessage) {
@@ -78,7 +80,7 @@ enum NetfilterExpression {
     case .counter: "counter"
     case .notrack: "notrack"
     case .update, .add: "dynset"
-    case .reset: "reject"
+    case .reset, .unreachable: "reject"
     case .forward: "fwd"
     case .duplicate: "dup"
     case .namedCounter: "objref"
@@ -142,6 +144,9 @@ enum NetfilterExpression {
     case .goTo(let chain): Self.put(verdict: NFT_GOTO.rawValue, chain: chain, into: &message)
     case .counter, .notrack: break
     case .reset: message.put(NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST.rawValue)
+    case .unreachable:
+      message.put(NFTA_REJECT_TYPE, NFT_REJECT_ICMPX_UNREACH.rawValue)
+      message.put(NFTA_REJECT_ICMP_CODE, UInt8(NFT_REJECT_ICMPX_PORT_UNREACH.rawValue))
     case .forward: message.put(NFTA_FWD_SREG_DEV, NFT_REG_1.rawValue)
     case .duplicate: message.put(NFTA_DUP_SREG_DEV, NFT_REG_1.rawValue)
     case .accept: Self.put(verdict: NF_ACCEPT, into: &message)

@@ -26,6 +26,8 @@ struct BalancedGroups: Sendable {
   private var places: [ServiceName: (group: Int, service: Int)] = [:]
   /// The servers by the keys that the other nodes know them by.
   private var servers: [UInt64: (service: ServiceName, endpoint: Endpoint)] = [:]
+  /// The services that have lost a server.
+  private var lost: [ServiceName: [LostServer]] = [:]
   /// The services with a drain or a slow start. The timer visits only these, since there may be thousands of others.
   private var busy: Set<ServiceName> = []
 
@@ -65,7 +67,7 @@ struct BalancedGroups: Sendable {
       let peers: [String] = settings.peers.filter { group.priorities[$0] != nil }.map { settings.nodes[$0].name }
       return Group(settings: group, peers: peers, services: services)
     }
-    (places, servers, busy) = ([:], [:], [])
+    (places, servers, lost, busy) = ([:], [:], [:], [])
     for (index, group) in groups.enumerated() {
       for (position, service) in group.services.enumerated() {
         let name = ServiceName(group: group.settings.name, service: service.specification.name)
@@ -74,6 +76,7 @@ struct BalancedGroups: Sendable {
           servers[DrainOrder.key(of: server, in: name)] = (name, server.endpoint)
         }
         if service.isBusy { busy.insert(name) }
+        noteLosses(of: name, at: now)
       }
     }
     return events
@@ -95,11 +98,28 @@ struct BalancedGroups: Sendable {
     var events: [ServiceEvent] = []
     for (key, result) in results {
       guard let server = key.server else { continue }
-      events += change(ServiceName(group: key.group, service: key.probe)) { service in
-        service.isConfirmed(by: result, of: server) ? [] : service.record(result, of: server, at: now)
-      }
+      let name = ServiceName(group: key.group, service: key.probe)
+      guard service(name)?.isConfirmed(by: result, of: server) == false else { continue }
+      events += change(name) { $0.record(result, of: server, at: now) }
+      noteLosses(of: name, at: now)
     }
     return events
+  }
+
+  /// A lost server keeps sending results that confirm nothing, so this also follows the changes that drains make.
+  private mutating func noteLosses(of name: ServiceName, at now: Instant) {
+    let servers: [LostServer] = service(name)?.lostServers(at: now) ?? []
+    lost[name] = servers.isEmpty ? nil : servers
+  }
+
+  /// The lost servers of the groups that have any, in a stable order.
+  var lostServers: [LostServers] {
+    let byGroup: [String: [ServiceName]] = Dictionary(grouping: lost.keys, by: \.group)
+    return groups.compactMap { group -> LostServers? in
+      guard let names = byGroup[group.settings.name] else { return nil }
+      let servers: [LostServer] = names.sorted { $0.service < $1.service }.flatMap { lost[$0] ?? [] }
+      return LostServers(group: group.settings.name, addresses: group.settings.virtualAddresses, servers: servers)
+    }
   }
 
   /// Applies another node's drain. Returns nil if the server is not configured here.

@@ -48,6 +48,7 @@ final class BalancingService: BalancerAccess {
     /// The callback of `watchVerdicts`, and the groups last reported to it.
     var whenProbed: (@Sendable (Set<WireID>) -> Void)?
     var probed: Set<WireID> = []
+    var whenLost: (@Sendable ([LostServers]) -> Void)?
   }
 
   private let eventLoop: any EventLoop
@@ -93,6 +94,11 @@ final class BalancingService: BalancerAccess {
       state.value.whenProbed = report
       settle([])
     }
+  }
+
+  /// Reports the lost servers each time that the kernel has been sent its table, since the groups move meanwhile.
+  func watchLosses(_ report: @escaping @Sendable ([LostServers]) -> Void) {
+    eventLoop.execute { [self] in state.value.whenLost = report }
   }
 
   /// Applies a configuration, keeping the state of the services and servers that remain.
@@ -146,6 +152,7 @@ final class BalancingService: BalancerAccess {
     events.forEach(note)
     guard let kernel = state.value.kernel, !state.value.services.isEmpty || state.value.timer != nil else { return }
     kernel.balance(state.value.services.table(at: BootClock.now))
+    state.value.whenLost?(state.value.services.lostServers)
     // The kernel's thread works in order, so it has this table before the addresses of a group that waited for it.
     let probed: Set<WireID> = state.value.services.probed
     guard probed != state.value.probed, let report = state.value.whenProbed else { return }
