@@ -5,6 +5,7 @@ import Base
 import Control
 import Election
 import Health
+import Heartbeats
 import LinuxNetwork
 import NIOEmbedded
 import Probes
@@ -151,7 +152,8 @@ struct BalancingServiceTests {
       Issue.record("no answer")
       return
     }
-    #expect(ended.server.drain == nil && kept.all.last == [] && kernel.weights == ["10.0.1.1": 1, "10.0.1.2": 1])
+    #expect(kept.all.last?.map(\.until) == [Timestamp(milliseconds: 0)])
+    #expect(ended.server.drain == nil && kernel.weights == ["10.0.1.1": 1, "10.0.1.2": 1])
   }
 
   private func counters(active: UInt32) -> ServiceCounters {
@@ -195,6 +197,51 @@ struct BalancingServiceTests {
     loop.run()
     #expect(kernel.weights == ["10.0.1.1": 0, "10.0.1.2": 1])
     #expect(kept.all.last?.count == 1)
+  }
+
+  @Test func `the end of a drain outlives the agent, and an older drain from a peer does not undo it`() throws {
+    _ = drainServer("10.0.1.1", false)
+    let saved = try #require(kept.all.last)
+    let revision = try #require(saved.first?.revision)
+    let next = BalancingService(saved, on: loop, keep: kept.take, note: events.take)
+    next.connect(kernel)
+    next.configure(settings(servers: 2))
+    let key = DrainOrder.key(of: server(1), in: ServiceName(group: "web", service: "http"))
+    for (other, weight) in [(revision - 1, UInt16(1)), (revision + 1, 0)] {
+      next.adopt([ServerDrainNote(server: key, revision: other, left: nil, isReply: false)])
+      loop.run()
+      #expect(kernel.weights["10.0.1.1"] == weight)
+    }
+    #expect(kept.all.last?.map(\.revision) == [revision + 1])
+  }
+
+  @Test func `a command beats a drain from a node whose clock is far ahead`() {
+    let key = DrainOrder.key(of: server(1), in: ServiceName(group: "web", service: "http"))
+    balancing.adopt([ServerDrainNote(server: key, revision: 1 << 62 | 0xffff, left: nil, isReply: false)])
+    loop.run()
+    #expect(kernel.weights["10.0.1.1"] == 0)
+    _ = drainServer("10.0.1.1", false)
+    #expect(kernel.weights["10.0.1.1"] == 1)
+  }
+
+  @Test func `a drain is repeated until the peer has applied it, and then both are silent`() {
+    let now = Instant(nanoseconds: 0)
+    func orders(_ revision: UInt64) -> [UInt64: DrainOrder] {
+      let name = ServiceName(group: "web", service: "http")
+      return [7: DrainOrder(name: name, server: server(1), revision: revision, drain: nil, peers: ["a", "b"])]
+    }
+    var (toB, toA) = (PeerDrains(of: "b", orders(2)), PeerDrains(of: "a", orders(1)))
+    let withoutRoom = toB.take(atMost: -1, of: orders(2), at: now)
+    #expect(withoutRoom.isEmpty && PeerDrains(of: "witness", orders(2)).isUpToDate)
+    let lost = toB.take(atMost: 9, of: orders(2), at: now)
+    let repeated = toB.take(atMost: 9, of: orders(2), at: now)
+    #expect(lost == repeated && repeated.map(\.revision) == [2])
+    toA.hear(repeated, orders(1))
+    #expect(toA.isUpToDate)
+    toA.review(orders(2))
+    let reply = toA.take(atMost: 9, of: orders(2), at: now)
+    toB.hear(reply, orders(2))
+    #expect(reply.map(\.isReply) == [true] && toA.isUpToDate && toB.isUpToDate)
   }
 
   @Test func `the kernel tells other hosts of connections when the configuration says so`() {

@@ -54,6 +54,37 @@ extension Balancer {
 
 @Suite("One virtual service")
 struct BalancerTests {
+  @Test func `a server is lost only if it fails again after the grace`() {
+    var balancer = service(1, 1)
+    let lost = [LostServer(server(1).endpoint, of: .port(80, of: address, over: .tcp))]
+    _ = balancer.find(1, healthy: false)
+    _ = balancer.find(1, healthy: false, at: start + .seconds(4))
+    _ = balancer.record(ProbeResult(outcome: .passed(.zero)), of: server(1).endpoint, at: start + .seconds(6))
+    #expect(balancer.weights() == [2: 1] && balancer.lostServers(at: start).isEmpty)
+    _ = balancer.find(1, healthy: false, at: start + .seconds(7))
+    #expect(balancer.lostServers(at: start) == lost)
+    _ = balancer.find(1, healthy: true, at: start + .seconds(8))
+    _ = balancer.find(1, healthy: false, at: start + .seconds(9))
+    #expect(balancer.weights() == [2: 1] && balancer.lostServers(at: start).isEmpty)
+  }
+
+  @Test func `a failed server that stays in the table is not lost`() {
+    for var balancer in [service(1), service(1, 1) { $0.onFailure = .drain }] {
+      for seconds in [0, 60] { _ = balancer.find(1, healthy: false, at: start + .seconds(seconds)) }
+      #expect(!balancer.servers[0].isHealthy && balancer.lostServers(at: start).isEmpty)
+    }
+  }
+
+  @Test(arguments: [[1, 2, 3], [3, 2, 1], [2, 3, 1, 3]])
+  func `the latest drain holds in whatever order they arrive`(revisions: [Int]) {
+    var balancer = service(1, 1)
+    let spans: [Duration?] = [nil, .zero, .seconds(9)]
+    for revision in revisions {
+      _ = balancer.order(server(1).endpoint, drainedFor: spans[revision - 1], revision: UInt64(revision), at: start)
+    }
+    #expect(balancer.servers[0].drain?.until == start + .seconds(9))
+  }
+
   @Test func `a host that has just begun sends clients to all servers`() {
     let balancer = service(1, 2)
     #expect(balancer.weights() == [1: 1, 2: 2])

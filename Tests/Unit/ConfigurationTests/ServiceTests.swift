@@ -267,16 +267,14 @@ private func `hosts tell each other of connections where the file says so`(
 }
 
 @Test(arguments: [
-  ("connection-sync: eth1", "", "", true), ("connection-sync: eth1", "preempt: true", "", true),
-  ("connection-sync: eth1", "preempt: false", "", false), ("connection-sync: eth1", "preempt-delay: 15m", "", false),
-  ("connection-sync: eth1", "handover-only: [alpha]", "", false), ("connection-sync: eth1", "", "/udp", false),
-  ("", "", "", false),
+  ("connection-sync: eth1", "", true), ("connection-sync: eth1", "preempt: true", true),
+  ("connection-sync: eth1", "preempt-delay: 0s", false), ("connection-sync: eth1", "preempt-delay: 15m", false),
+  ("", "", false),
 ])
-private func `a failback that would break synced connections is warned of`(
+private func `a failback waits for connection sync unless the file has a delay`(
   top: String,
   setting: String,
-  transport: String,
-  isWarned: Bool
+  waits: Bool
 ) throws {
   let text = """
     cluster: farm
@@ -287,11 +285,10 @@ private func `a failback that would break synced connections is warned of`(
       web:
         virtual-addresses: [192.0.2.10/24 on eth0]
         priority: { alpha: 200, beta: 100 }
-        services: { web: { port: 53\(transport), servers: [10.0.0.11] } }
+        services: { web: { port: 53, servers: [10.0.0.11] } }
         \(setting)
     """
-  let found = try parse(text).warnings.filter { $0.message.contains("`alpha` takes group `web` back") }
-  #expect(found.map { $0.suggestion?.contains("`preempt: false`") } == (isWarned ? [true] : []))
+  #expect(try parse(text).settings.groups[0].awaitsConnectionSync == waits)
 }
 
 @Test func `a host asks the servers of the groups that it may hold`() throws {

@@ -100,7 +100,7 @@ struct FingerprintTests {
     )
     check(
       settings().groups[0],
-      own: ["availabilityTarget", "isSafetyDefault"],
+      own: ["availabilityTarget", "awaitsConnectionSync", "isSafetyDefault"],
       [
         "availabilityTarget": { $0.availabilityTarget = 99.9 }, "handoverOnly": { $0.handoverOnly = ["beta"] },
         "safety": { $0.safety = .quorum }, "isSafetyDefault": { $0.isSafetyDefault = true },

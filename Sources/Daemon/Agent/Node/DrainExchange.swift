@@ -63,6 +63,7 @@ final class DrainExchange {
     peers[name]?.drains.hear(heartbeat.serverDrains, orders)
     let news: [ServerDrainNote] = heartbeat.serverDrains.filter { $0.revision > orders[$0.server]?.revision ?? 0 }
     if !news.isEmpty { adopt(news) }
+    setTimer(for: driver)
     answer(driver)
   }
 
