@@ -197,6 +197,37 @@ extension BatonTests {
       }
     }
 
+    @Test("A server's drain reaches the other node, also one that was away")
+    func sharedDrain() throws {
+      try Cluster.inLab { pair in
+        var plan = DaemonPlan()
+        plan.services = "{ http: { port: 80, servers: [10.77.0.1], forwarding: dr } }"
+        for host in pair.hosts { try pair.write(plan, on: host) }
+        for host in pair.hosts { try pair.start(on: host) }
+        try pair.waitUntilSettled(master: pair.alpha)
+        func order(isOn: Bool, on host: Host) throws -> [String]? {
+          let request = ServerDrainRequest(
+            service: "http",
+            group: nil,
+            server: "10.77.0.1",
+            isOn: isOn,
+            seconds: isOn ? 600 : nil
+          )
+          return try pair.client(of: host).drainServer(request).unconfirmed
+        }
+        func server(on host: Host) -> ServerReport? {
+          (try? pair.client(of: host).services(group: nil))?.groups.first?.services.first?.servers.first
+        }
+        #expect(try order(isOn: true, on: pair.alpha) == nil)
+        #expect(server(on: pair.beta)?.drain?.until != nil)
+        try pair.stop(pair.alpha)
+        #expect(try order(isOn: false, on: pair.beta) == [pair.alpha.name])
+        try pair.start(on: pair.alpha)
+        try pair.require("the drain has ended on alpha") { server(on: pair.alpha).map { $0.drain == nil } == true }
+        #expect(try #require(server(on: pair.beta)).drain == nil)
+      }
+    }
+
     @Test("check ends with 0 for a right file, and with 5 for a wrong one, naming every mistake")
     func check() throws {
       try Cluster.inLab { pair in
