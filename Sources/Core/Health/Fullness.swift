@@ -18,6 +18,8 @@ package struct Fullness: Sendable {
     case closedUnread
     /// The new connection has failed, but the persistent one got a good answer in time.
     case answersHeld
+    /// The new connection has failed, and the persistent one still waits for its answer.
+    case ignoresHeld
     /// The connection of an earlier attempt, which had timed out, has been answered after all.
     case answeredLate
   }
@@ -53,6 +55,9 @@ package struct Fullness: Sendable {
   private var enteredAt: Duration?
   private var stayedAt: Duration?
 
+  /// Whether reading from a client is evidence, or only writing to one.
+  package var trustsReads: Bool = true
+
   package var hasListener: Bool { latest?.sockets.hasListener ?? false }
 
   /// - Parameter vips: Empty for a group without any, whose clients may come to any address but loopback.
@@ -85,7 +90,9 @@ package struct Fullness: Sendable {
     if arrivals.contains(where: { sockets.accepted[$0]?.wasUsed(since: nil) == true }) { enteredAt = now }
     if let newcomers, newcomers.contains(where: { sockets.accepted[$0] != nil }) { stayedAt = now }
     newcomers = arrivals
-    if sockets.accepted.contains(where: { isOfClient($0.value) && $0.value.wasUsed(since: before[$0.key]) }) {
+    if sockets.accepted.contains(where: {
+      isOfClient($0.value) && $0.value.wasUsed(since: before[$0.key], byReading: trustsReads)
+    }) {
       servedAfter = earlier.at
       if !hasVacancy { doubtedSince = now }
     }
@@ -99,9 +106,7 @@ package struct Fullness: Sendable {
     if answersHeld || outcome.isTooManyConnections { return hasSureVacancy ? .unproven : .full }
     guard hasClients else { return .noClients }
     if case .timeout = outcome {
-      guard let queuedAt, let servedAfter, min(queuedAt, servedAfter) >= start(ofTimeoutAt: end) else {
-        return .unproven
-      }
+      guard wasQueued(until: end), let servedAfter, servedAfter >= start(ofTimeoutAt: end) else { return .unproven }
       return hasVacancy ? .unproven : .full
     }
     if servedAfter != nil, doubtedSince == latest.at { return .full }
@@ -114,9 +119,11 @@ package struct Fullness: Sendable {
   package func admission(despite outcome: ProbeOutcome, at end: Duration, wasClosedUnread: Bool) -> Duration? {
     let either: Duration? = [enteredAt, stayedAt].compactMap(\.self).max()
     guard case .timeout = outcome else { return wasClosedUnread ? either : stayedAt }
-    guard let queuedAt, queuedAt >= start(ofTimeoutAt: end) else { return nil }
-    return either
+    return wasQueued(until: end) ? either : nil
   }
+
+  /// Returns whether an attempt that timed out at `end` was seen waiting to be accepted.
+  package func wasQueued(until end: Duration) -> Bool { queuedAt.map { $0 >= start(ofTimeoutAt: end) } ?? false }
 
   /// Work from before the attempt would delay the verdict on a hang. The margin admits the listing that ended the
   /// previous attempt, if this one followed it directly.

@@ -21,9 +21,9 @@ package struct ServiceSockets: Sendable {
     }
 
     /// Whether the service has read or written since an earlier listing, which is nil for a new connection.
-    func wasUsed(since earlier: Connection?) -> Bool {
+    func wasUsed(since earlier: Connection?, byReading: Bool = true) -> Bool {
       let earlier: Connection = earlier ?? Connection(to: address, read: 0, written: (0, 0))
-      if read > earlier.read { return true }
+      if byReading, read > earlier.read { return true }
       return written.byAcknowledgements > earlier.written.byAcknowledgements
         && written.byTransmissions > earlier.written.byTransmissions
     }

@@ -178,6 +178,21 @@ extension ProbeTests {
       }
     }
 
+    @Test func `a server that has ignored a request is not excused for reading, once it is full`() async throws {
+      let make = { (local: Endpoint) in
+        probe(.tcp(TCPProbe(target: .endpoint(local), exchange: Exchange(send: Array("GET /".utf8)))))
+      }
+      // The crowd must take the slot that the first attempt frees, so the second comes half a second later.
+      try await withClients(2, of: .nginx, interval: .seconds(2), make: make) { server, results in
+        let first = try await results.next()
+        #expect(first == ProbeResult(outcome: .timeout(.answer)))
+        let crowd = try await Talkers(16, to: try endpoint(Int(server.endpoint.port), "127.0.0.2"))
+        defer { crowd.stop() }
+        let next = try await results.next()
+        #expect(!next.isFull, "\(next)")
+      }
+    }
+
     @Test func `another service's clients on the VIP are no evidence`() async throws {
       let hung = try await LimitedServer.nginx.start()
       defer { hung.end(by: SIGKILL) }

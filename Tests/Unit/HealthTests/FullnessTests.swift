@@ -19,9 +19,11 @@ import Testing
     _ listings: [Clients],
     _ outcome: ProbeOutcome = .timeout(.answer),
     sign: Fullness.Sign = .unanswered(port: 7),
-    hasQueue: Bool = true
+    hasQueue: Bool = true,
+    trustsReads: Bool = true
   ) -> Fullness.Finding {
     var fullness = Fullness(vips: [Self.vip], timeout: .seconds(1))
+    fullness.trustsReads = trustsReads
     for (number, clients) in listings.enumerated() {
       var sockets = ServiceSockets()
       sockets.accepted = clients
@@ -37,6 +39,11 @@ import Testing
     #expect(finding([[1: client(wrote: 5)], [1: client(wrote: 6)]], outcome) == .full)
     #expect(finding([[1: client(read: 5)], [1: client(read: 6)]], outcome) == .full)
     #expect(finding([[1: client(read: 5)], [2: client(read: 5)]], outcome) == .full)
+  }
+
+  @Test func `a service that ignores requests must be seen to write`() {
+    #expect(finding([[1: client(read: 5)], [2: client(read: 5)]], trustsReads: false) == .unproven)
+    #expect(finding([[1: client(wrote: 5)], [1: client(wrote: 6)]], trustsReads: false) == .full)
   }
 
   @Test func `accepting alone and the kernel's own work are no evidence`() {

@@ -241,6 +241,7 @@ final class StandingProbeClient: ProbeClient {
     cancelTimers()
     state = .disconnected
     if predecessor?.hasAnswered == true, result.outcome.mayBeForLackOfRoom { onSign?(.answersHeld) }
+    if predecessor?.isAsking == true, predecessor?.hasAnswered == false { onSign?(.ignoresHeld) }
     if predecessor?.isSpent ?? true { dismissPredecessor() }
     report(result)
   }

@@ -58,6 +58,9 @@ final class FullnessWatch {
   private var inquiry: Inquiry?
   /// Whether the listener is watched in place of a persistent connection, for which a full service has no room.
   private var watchesListener: Bool = false
+  /// Whether the service has taken a request and left it unanswered, and has answered none since. A proxy whose backend
+  /// hangs fills up and goes on reading, so only its writes are evidence then.
+  private var ignoresRequests: Bool = false
   /// Until then, the probe holds no connection although it gets in.
   private var unheldUntil: NIODeadline = .distantPast
 
@@ -76,7 +79,8 @@ final class FullnessWatch {
   func note(_ sign: Fullness.Sign) {
     switch sign {
     case .answeredLate: inquiry?.allowance.noteAdmission(at: ScheduledProbe.time(loop.now))
-    case .answersHeld: inquire().answersHeld = true
+    case .answersHeld: (inquire().answersHeld, ignoresRequests) = (true, false)
+    case .ignoresHeld: ignoresRequests = true
     case .closedUnread: inquire().sign = sign
     case .connecting, .unanswered:
       let inquiry: Inquiry = inquire()
@@ -127,6 +131,8 @@ final class FullnessWatch {
   }
 
   private func endInquiry(with result: ProbeResult) -> ProbeResult {
+    if result.outcome.isSuccess { ignoresRequests = false }
+    if case .timeout = result.outcome { ignoresRequests = true }
     guard inquiry != nil || watchesListener else { return result }
     let hasCrashed: Bool = watchesListener && result.outcome == .refused
     let former: Inquiry? = inquiry.take()
@@ -150,6 +156,7 @@ final class FullnessWatch {
     }
     guard !inquiry.isListing else { return }
     inquiry.isListing = true
+    inquiry.evidence.trustsReads = !ignoresRequests
     let before: Fullness = inquiry.evidence
     let sign: Fullness.Sign? = inquiry.uncheckedSign.take()
     let start: NIODeadline = loop.now
@@ -191,6 +198,9 @@ final class FullnessWatch {
 
   private func conclude(_ attempt: Attempt, as finding: Fullness.Finding, _ inquiry: Inquiry) {
     let end: Duration = ScheduledProbe.time(attempt.end)
+    if case .timeout = attempt.result.outcome, !attempt.answersHeld, !inquiry.evidence.wasQueued(until: end) {
+      ignoresRequests = true
+    }
     let admission: Duration? =
       inquiry.evidence.admission(despite: attempt.result.outcome, at: end, wasClosedUnread: attempt.wasClosedUnread)
     if let admission { inquiry.allowance.noteAdmission(at: admission) }
