@@ -85,6 +85,19 @@ struct DrainTests {
     #expect(cluster.status(of: 0)?.records[0]?.drainLoss == nil)
   }
 
+  @Test func `by default ends when a drill begins`() throws {
+    var link = Delivery.Link()
+    link.defaultDrain = .on
+    var cluster = try SmallCluster(Plan()) { $0.delivery = .link(link) }
+    for isOn in [true, false] {
+      cluster.tell(0, .maintenance(on: isOn, until: nil))
+      cluster.run(for: .seconds(1))
+    }
+    #expect(cluster.masters == [0] && cluster[0].ends.isEmpty && cluster[1].group.isDraining)
+    cluster.tell(1, .drill(until: cluster.now + .seconds(60)))
+    #expect(cluster[1].ends == [.aborted("a drill is running")])
+  }
+
   @Test func `without connections waits for those that are on their way`() throws {
     var cluster: SmallCluster = try .make()
     cluster[0].connections = 0

@@ -78,6 +78,10 @@ struct ForwardingOrder: Sendable {
     (self.checks, self.nodes, kept) = (checks, nodes, hasConnections ? Set(nodes.keys) : [])
   }
 
+  /// Whether a default drain has waited behind other groups for half of the second that the election allows. A table that
+  /// came after the move would send this host's new connections to the old master.
+  func isOverdue(after wait: Duration) -> Bool { isDefault && isFresh && wait > .milliseconds(500) }
+
   private static func check(
     _ hop: Forwarding.Hop,
     on interface: String,

@@ -70,9 +70,13 @@ final class ForwardingService: Sendable {
   /// Installs or updates the forwarding of a group's old connections to the nodes that drain them. The result reaches
   /// the node as the input `forwardingChanged`.
   func forward(_ order: ForwardingOrder, operation: UInt64, for driver: NIOLoopBound<NodeDriver>) {
+    let asked: Instant = BootClock.now
     perform { [self] state in
       var failure: String?
       do {
+        guard !order.isOverdue(after: BootClock.now - asked) else {
+          throw Refusal(description: "too many groups move at once")
+        }
         let layout: ForwardingLayout = try apply(order, &state)
         let former: Running? = state.running[order.group]
         state.running[order.group] = Running(order: order, layout: layout, driver: driver, renewedAt: BootClock.now)
