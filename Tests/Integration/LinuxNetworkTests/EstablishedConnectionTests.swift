@@ -1,7 +1,7 @@
 // A service that has just stopped leaves sockets and conntrack entries behind, and these are no clients.
 
 import Base
-import Glibc
+import CLinux
 import LinuxNetwork
 import System
 import Testbed
@@ -41,6 +41,34 @@ struct EstablishedConnectionTests {
       #expect(try counts() == [1, 1])
       shutdown(accepted, Int32(SHUT_WR))
       #expect(try counts() == [1, 0])
+    }
+  }
+
+  @Test func `a handshake is dropped only once its answer has been repeated`() throws {
+    let (vip, own) = (try #require(IPAddress("192.0.2.100")), try #require(IPAddress("192.0.2.1")))
+    let namespace = try Namespace()
+    try namespace.ip(["link set lo up", "address add \(own) dev lo", "address add \(vip) dev lo"])
+    for step in ["table t", "chain t c { type filter hook input priority 0 ; }", "rule t c tcp sport 8000 drop"] {
+      try namespace.command("nft add \(step)")
+    }
+    try namespace.run {
+      func remaining() throws -> Int {
+        var table = try SocketTable()
+        try table.dropStalledHandshakes(of: [vip])
+        let left = try table.connections(of: [vip], withClients: false, withHandshakes: true)
+        return left.count
+      }
+      let pair = (0..<2).map { _ in socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_NONBLOCK, 0) }
+      defer { for descriptor in pair { close(descriptor) } }
+      try SocketName(vip, port: 8000).use(pair[0], bind)
+      listen(pair[0], 1)
+      try SocketName(own).use(pair[1], bind)
+      _ = SocketName(vip, port: 8000).with { connect(pair[1], $0, $1) }
+      #expect(try remaining() == 1)
+      // A repeated SYN would begin another handshake.
+      shutdown(pair[1], Int32(SHUT_RDWR))
+      for _ in 0..<100 where try remaining() > 0 { usleep(100_000) }
+      #expect(try remaining() == 0)
     }
   }
 }

@@ -52,16 +52,34 @@ package struct SocketTable: ~Copyable {
     throws(SystemError)
     -> [LocalConnection]
   {
+    let states: UInt32 = isEstablishedOnly ? Self.established : Self.states | (withHandshakes ? Self.handshakes : 0)
+    return try list(addresses, withClients: withClients, states: states) { $0.idiag_timer != Self.timeWait }
+  }
+
+  /// Forgets the half-open connections to these addresses whose SYN-ACK had to be repeated. Their clients are told
+  /// nothing, and one that is still connecting repeats its SYN.
+  package mutating func dropStalledHandshakes(of addresses: Set<IPAddress>) throws(SystemError) {
+    _ = destroy(try list(addresses, withClients: false, states: Self.handshakes) { $0.idiag_retrans > 0 })
+  }
+
+  private mutating func list(
+    _ addresses: Set<IPAddress>,
+    withClients: Bool,
+    states: UInt32,
+    where isWanted: (inet_diag_msg) -> Bool
+  ) throws(SystemError) -> [LocalConnection] {
     let filter: [UInt8] = addresses.count <= Self.mostFiltered ? Self.filter(addresses, withClients: withClients) : []
     var found: [LocalConnection] = []
     var request = inet_diag_req()
-    request.idiag_states = isEstablishedOnly ? Self.established : Self.states | (withHandshakes ? Self.handshakes : 0)
+    request.idiag_states = states
     do throws(Errno) {
       // This older request finds both families in one walk of the table. SOCK_DIAG_BY_FAMILY would take two even for
       // an IPv4 address, since the clients of a dual-stack listener have IPv6 sockets.
       _ = try socket.dump(Int(TCPDIAG_GETSOCK), payload: withUnsafeBytes(of: request) { Array($0) } + filter) {
-        Self.read($0, addresses, withClients: withClients, into: &found)
-        return nil as Never?
+        guard $0.payload.count >= MemoryLayout<inet_diag_msg>.size else { return nil as Never? }
+        let entry: inet_diag_msg = $0.payload.withUnsafeBytes { $0.loadUnaligned(as: inet_diag_msg.self) }
+        if isWanted(entry) { Self.read(entry, addresses, withClients: withClients, into: &found) }
+        return nil
       }
     } catch {
       throw SystemError("list TCP sockets", cause: error)
@@ -70,14 +88,11 @@ package struct SocketTable: ~Copyable {
   }
 
   private static func read(
-    _ message: NetlinkMessage,
+    _ entry: inet_diag_msg,
     _ addresses: Set<IPAddress>,
     withClients: Bool,
     into found: inout [LocalConnection]
   ) {
-    guard message.payload.count >= MemoryLayout<inet_diag_msg>.size else { return }
-    let entry: inet_diag_msg = message.payload.withUnsafeBytes { $0.loadUnaligned(as: inet_diag_msg.self) }
-    guard entry.idiag_timer != timeWait else { return }
     let (id, isV4): (inet_diag_sockid, Bool) = (entry.id, Int32(entry.idiag_family) == AF_INET)
     let (own, peer): (IPAddress, IPAddress) = (address(id.idiag_src, isV4: isV4), address(id.idiag_dst, isV4: isV4))
     let (ownPort, peerPort): (UInt16, UInt16) = (UInt16(bigEndian: id.idiag_sport), UInt16(bigEndian: id.idiag_dport))

@@ -192,6 +192,8 @@ final class ForwardingService: Sendable {
   private static func connections(of addresses: Set<IPAddress>) throws(SystemError) -> ConnectionList {
     guard !addresses.isEmpty else { return [:] }
     var sockets = try SocketTable()
+    // The client of such a handshake may have repeated its SYN to the other host, and have its connection there.
+    try sockets.dropStalledHandshakes(of: addresses)
     var found: [LocalConnection] = try sockets.connections(of: addresses, withClients: false, withHandshakes: true)
     if Conntrack.isInUse, var table = try? Conntrack() {
       // An error is ignored, because the connections' thread already warns of it.
