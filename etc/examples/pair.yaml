@@ -8,7 +8,7 @@ cluster: web
 key-file: /etc/baton/key          # readable by root alone; a relative path starts at this file's directory
 
 heartbeat:
-  interval: 100ms                 # 5ms to 60s; a dead host is noticed within two of these
+  # interval: 100ms               # the default, 5ms to 60s; if it is set, hooks do not lengthen the timeout
   port: 7112                      # UDP
 
 #control:

@@ -50,11 +50,14 @@ extension ProbeSpecification.Kind {
   /// The ports of MySQL, PostgreSQL and Redis.
   private static let databasePorts: [UInt16] = [3306, 5432, 6379]
 
+  /// Whether it speaks a database's protocol, or checks a database's port.
+  var isOfDatabase: Bool { traits.isOfDatabase || Self.databasePorts.contains { $0 == tcpPort } }
+
   /// A program or a file can stand for anything, such as the role of a database.
   fileprivate var suggestsState: Bool {
     switch self {
-    case .redis, .postgres, .mysql, .exec, .watch(.file): true
-    case .tcp, .udp, .dns, .http, .grpc, .watch: asksRole || Self.databasePorts.contains { $0 == tcpPort }
+    case .exec, .watch(.file): true
+    default: asksRole || isOfDatabase
     }
   }
 }

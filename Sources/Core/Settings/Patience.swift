@@ -19,16 +19,7 @@ extension GroupSettings {
     case .stateHooks: runHooks == .atOnce && hooks.keys.contains(where: \.isOfState)
     case .beforePromote: hooks[.beforePromote] != nil
     case .provider: delivery.provider != nil
-    case .database: probes.contains { $0.kind.isOfDatabase && !$0.kind.asksRole }
-    }
-  }
-}
-
-extension ProbeSpecification.Kind {
-  fileprivate var isOfDatabase: Bool {
-    switch self {
-    case .redis, .postgres, .mysql: true
-    case .tcp, .udp, .dns, .http, .exec, .grpc, .watch: false
+    case .database: probes.contains(where: \.kind.isOfDatabase) && !probes.contains(where: \.kind.asksRole)
     }
   }
 }

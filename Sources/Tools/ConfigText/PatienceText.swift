@@ -38,7 +38,8 @@ struct PatienceText {
     let waiting: [GroupSettings] = possible.filter {
       $0.lastingEffects == [.stateHooks] && $0.hooks[.beforeRelease] == nil
     }
-    guard waiting.isEmpty else {
+    // A node has one timeout, so any other group with such an effect would keep it long.
+    if waiting.count == settings.groups.count(where: { !$0.lastingEffects.isEmpty }) {
       return "for speed, set `run-hooks: when-final` if the hooks of \(Self.names(waiting)) only notify or restart"
     }
     return slowed == nil ? nil : "for speed, set `heartbeat.timeout`, and accept that a longer stall causes a failover"
@@ -53,7 +54,7 @@ extension LastingEffect {
     case .stateHooks: "the hooks of \(groups) run at once"
     case .beforePromote: "`before-promote` of \(groups) runs before each takeover"
     case .provider: "the provider of \(groups) moves addresses"
-    case .database: "clients of \(groups) would write to a second database, since a probe has no `role`"
+    case .database: "clients of \(groups) would write to a second database, since no probe has a `role`"
     }
   }
 }

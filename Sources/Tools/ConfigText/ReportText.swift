@@ -336,7 +336,7 @@ extension ConfigurationReport.Probe {
           + "\(limits.longest.readable)"
       )
     }
-    if specification.whenFull == .keep { lines.append("            a full service with clients does not fail it") }
+    if specification.whenFull == .keep { lines.append("            a full service passes while clients come and go") }
     return lines
   }
 }

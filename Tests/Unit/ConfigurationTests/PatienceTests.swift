@@ -34,6 +34,7 @@ private let long = Duration.milliseconds(2740)
     (hook, "hooks of web run at once"), ("hooks: { backup: /bin/true }", "run at once"),
     ("hooks: { fault: /bin/true }", "run at once"), ("hooks: { before-promote: /bin/true }", "`before-promote` of web"),
     ("provider: [/bin/cloud]", "provider of web"), ("probes: { db: { redis: 127.0.0.1:6379 } }", "second database"),
+    ("probes: { db: { tcp: 127.0.0.1:5432 } }", "second database"),
     ("probes: { db: { postgres: 127.0.0.1:5432 } }", "second database"),
     ("probes: { db: { mysql: 127.0.0.1:3306, user: baton } }", "second database"),
   ])
@@ -52,6 +53,7 @@ private let long = Duration.milliseconds(2740)
   @Test(arguments: [
     "preempt: false", hook + ", run-hooks: when-final", "hooks: { conflict: /bin/true, before-release: /bin/true }",
     "probes: { db: { redis: 127.0.0.1:6379, role: primary } }",
+    "probes: { db: { redis: 127.0.0.1:6379, role: primary }, port: { listener: 6379 } }",
     "probes: { db: { mysql: 127.0.0.1:3306, user: baton, galera: synced } }",
   ])
   func `other groups stay fast`(keys: String) throws {

@@ -52,8 +52,8 @@ struct ActionsPart {
     return Self.button(
       "\(isOn ? "Stop draining" : "Drain") \(server.name) in \(group)/\(service)",
       effect: isOn
-        ? "\(status.node) sends new connections to the server again while its probe passes."
-        : "\(status.node) sends no new connections to the server; open ones continue. Repeat this on the other nodes.",
+        ? "The server gets new connections again while its probe passes."
+        : "No node sends new connections to the server; open ones continue.",
       .drain,
       ["group": group, "service": service, "server": server.name, "on": "\(!isOn)"]
     )
