@@ -27,7 +27,7 @@ extension ProbeReport {
     case .notRun: "probe \(name) cannot run on \(node), so its last verdict stands\(end)"
     case .recheck: "\(failure), and the move waits\(end) for fresh results"
     case .followsVIP: "\(failure), and the move waits\(end), because the failure follows the VIP"
-    case .shared: "probe \(name) began to fail on all nodes together, which moves nothing until it passes on one"
+    case .shared: "probe \(name) began to fail on all nodes together, so it is no reason for a move"
     case .lastResort: "\(failure), so \(node) serves only while no other node can"
     case .other: "\(failure), which is excused\(end)"
     }
@@ -55,13 +55,13 @@ extension GroupReport {
       list.add(.warning, text, labels: [member.node: "service is full"])
     }
     for probe in probes where probe.consequence != .ignore { list.add(.warning, probe.excuseText(on: node)) }
-    if probes.contains(where: { $0.excuse?.cause == .shared }) {
-      let standbys: [String] = nodes.filter { $0.standsByUnhealthy == true }.map(\.node)
-      let text: String =
-        standbys.isEmpty
-        ? "no node takes over meanwhile: a `master` or `before-promote` hook, a provider, a role or a fault of its own bars it"
-        : "\(standbys.joined(separator: " or ")) can take over despite the shared failure"
-      list.add(standbys.isEmpty ? .warning : .notice, text)
+    // The other findings say whether a node would take over, so only a bar that they do not name is left to explain.
+    if probes.contains(where: { $0.excuse?.cause == .shared }),
+      !nodes.contains(where: { $0.standsByUnhealthy == true }),
+      nodes.contains(where: { $0.node != master && $0.state == .fault })
+    {
+      let bars: String = "a `master` or `before-promote` hook, a provider, a role or a fault of its own"
+      list.add(.warning, "no node takes over meanwhile: \(bars) bars it")
     }
     for member in nodes where member.node != node && member.excusesFailure == true {
       let text = "a probe fails on \(member.node), which is excused; `baton status` there says why"

@@ -82,7 +82,11 @@ struct DrainWait {
     if group != nil { return .stuck("\(node) is master of \(report.name) again", hint: hint) }
     guard report.successors.isEmpty else { return nil }
     let lacks: [String] = report.nodes.filter { $0.node != node }.compactMap(report.obstacle).map { "; " + $0 }
-    return .stuck("no other node can take \(report.name) from \(node)" + lacks.joined(), hint: hint)
+    let problem: String = "no other node can take \(report.name) from \(node)" + lacks.joined()
+    guard report.stopObstacle == nil, report.nodes.contains(where: { $0.standsByUnhealthy == true }) else {
+      return .stuck(problem, hint: hint)
+    }
+    return .stuck(problem, hint: "maintenance moves no group to a node whose probe fails, but stopping batond does")
   }
 
   /// A sentence for each group whose connections the node has just reset.
