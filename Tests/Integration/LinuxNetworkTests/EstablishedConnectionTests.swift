@@ -58,7 +58,7 @@ struct EstablishedConnectionTests {
         let left = try table.connections(of: [vip], withClients: false, withHandshakes: true)
         return left.count
       }
-      let pair = (0..<2).map { _ in socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_NONBLOCK, 0) }
+      let pair = (0..<2).map { _ in socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue), 0) }
       defer { for descriptor in pair { close(descriptor) } }
       try SocketName(vip, port: 8000).use(pair[0], bind)
       listen(pair[0], 1)
