@@ -9,6 +9,9 @@ import Base
 import Heartbeats
 
 extension Group {
+  /// The length of a hook's grace if it has been extended on this node, and otherwise zero.
+  package func extendedGrace(at now: Instant) -> Duration { probes.reprieves.extended.time(at: now) }
+
   mutating func notifyHook(of state: GroupState, _ pass: inout Pass) {
     guard state == hooks.notified || waitForFinalMove(&pass) == .over else { return }
     self.state.updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: pass.now) }

@@ -17,7 +17,8 @@ final class AllUnhealthyCheck {
     for group in 0..<world.plan.groups where isUnhealthy(group, world) && isPeaceful(since: world.now, world) {
       // Each host in turn may be handed the group before its own probe fails.
       let verdict = world.hosts.map { $0.plan.probeInterval }.max() ?? .zero
-      let hooks: Duration = world.plan.hasHooks ? Plan.hookTimeout * 4 + Plan.hookGrace : .zero
+      let grace: Duration = world.hosts.indices.map { world.hookGrace(of: group, on: $0) }.max() ?? .zero
+      let hooks: Duration = world.plan.hasHooks ? Plan.hookTimeout * 4 + grace : .zero
       let turn = verdict * 4 + world.plan.interval * 4 + hooks + .milliseconds(world.plan.isAnycast ? 1600 : 600)
       let rest = Promise.allUnhealthy(group: group, since: world.now, answering: nil)
       world.schedule(.due(rest), in: turn * world.hosts.count)

@@ -122,7 +122,9 @@ final class OutageCheck {
       var verdict = probe.errorVerdict + (probe.askers?.delay ?? .zero)
       // A failure just after a hook has a grace. Docs/Design/Election.md#a-hook-that-restarts-the-service
       let lastHook: Int64? = world.judge.hooks.filter { $0.host == host }.map(\.time.upperBound).max()
-      if let lastHook, world.now <= lastHook + Plan.hookGrace.nanoseconds { verdict += Plan.hookGrace }
+      if let lastHook, world.now <= lastHook + Plan.hookGrace.nanoseconds {
+        verdict += world.hookGrace(of: group, on: host)
+      }
       // Successor and master probe afresh, and the question or the answer may be overtaken and repeated.
       if case .weight = probe.specification.consequence { verdict += World.freshProbeTime * 2 + .milliseconds(21) }
       switch effect {

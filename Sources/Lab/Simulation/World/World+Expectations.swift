@@ -194,7 +194,7 @@ extension World {
   private func term(of group: Int, on host: SimulatedHost) -> UInt64 { self.group(group, on: host)?.terms.current ?? 0 }
 
   /// A group as the agent on a host has it.
-  private func group(_ group: Int, on host: SimulatedHost) -> Group? {
+  func group(_ group: Int, on host: SimulatedHost) -> Group? {
     host.agent?.node.groups.first { plan.position(of: $0.settings.name) == group }
   }
 

@@ -43,6 +43,12 @@ extension World {
     if hook == .master { schedule(.input(.hookEnded(group: group), host: host, incarnation: incarnation), in: span) }
   }
 
+  /// How long a host's service may fail after a hook without consequence.
+  func hookGrace(of index: Int, on host: Int) -> Duration {
+    let extended: Duration? = group(index, on: hosts[host])?.extendedGrace(at: hosts[host].clock.time(at: now))
+    return max(Plan.hookGrace, extended ?? .zero)
+  }
+
   /// Only where there are probes, so that other histories have no more inputs than they need.
   private func reportProgress(ofHookOf group: WireID, lasting span: Duration, succeeds: Bool, _ host: Int) {
     guard plan.hasProbes, let incarnation = hosts[host].agent?.incarnation else { return }

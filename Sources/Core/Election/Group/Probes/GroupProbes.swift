@@ -21,11 +21,13 @@ struct GroupProbes: Hashable, Codable, Sendable {
   /// - Parameter peers: The names of the other nodes that take part in the group.
   init(_ settings: GroupSettings, peers: [String]) {
     health = GroupHealth(settings.probes, rule: settings.rule, peers: peers)
+    reprieves.reconfigure(settings)
     list = settings.asksPeers ? settings.probeList : nil
   }
 
   mutating func reconfigure(_ settings: GroupSettings, peers: [String]) {
     health.reconfigure(settings.probes, rule: settings.rule, peers: peers)
+    reprieves.reconfigure(settings)
     stale.reconfigure(settings)
     full.keep(settings.probes)
     list = settings.asksPeers ? settings.probeList : nil
@@ -224,7 +226,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
     // Nearly all results only confirm the verdict, and return early: a thousand probes yield a thousand a second.
     guard !isConfirmed || recheck.isUnderWay || wasReprieved || wasStale else { return .settled }
     let probe = health.probes[index]
-    reprieves.follow(probe)
+    reprieves.follow(probe, at: now)
     if node == nil {
       recheck.note(result, of: probe.specification, changesVerdict: change != nil, at: now)
       stale.note(result.outcome, of: probe, at: now)

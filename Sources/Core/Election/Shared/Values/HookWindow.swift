@@ -28,6 +28,9 @@ struct HookWindow: Hashable, Codable, Sendable {
   /// Whether a hook has run since the given time, or just before it, as `before-promote` does.
   func hasRun(since start: Instant) -> Bool { isRunning || lastEnd.map { start <= $0 + Self.aftermath } == true }
 
+  /// Whether a hook has ended after a time that a probe has recorded.
+  func hasEnded(after time: Duration) -> Bool { lastEnd.map { time.nanoseconds < $0.nanoseconds } ?? false }
+
   /// Whether a running or recent hook may have caused a probe failure that began at the given time.
   func explains(_ failure: Instant) -> Bool { isRunning || lastSuccess.map { failure <= $0 + Self.aftermath } == true }
 }
