@@ -52,8 +52,8 @@ struct StateStoreTests {
 
   @Test func `replaced configurations are remembered`() throws {
     var history = FileHistory()
-    history.load(.max - 1)
-    history.load(7)
+    history.load(.max - 1, peers: [])
+    history.load(7, peers: [WireID(name: "beta")])
     store.keepFiles(history)
     #expect(try remembered().files == history)
   }

@@ -105,18 +105,44 @@ private func removeVIP(_ file: inout ClusterSettings) { file.groups[0].virtualAd
     #expect(cluster.olderFiles == [[0: "b"], [0: "b"]])
   }
 
-  @Test func `in a rollback by restarts, only the first node is outdated for a while`() throws {
+  /// Both nodes have had the edited file, and node a starts with the old one again.
+  private func rolledBack() throws -> SmallCluster {
     var cluster = try SmallCluster.edited()
     let old = cluster.ownFile(of: 0)
     cluster.boot(0, with: cluster.ownFile(of: 1, on: 0))
     cluster.crash(0)
     cluster.boot(0, with: old)
-    cluster.crash(1)
-    cluster.boot(1)
-    #expect(cluster.olderFiles == [[0: "b"], [0: "b"]])
-    cluster.boot(1, with: cluster.ownFile(of: 0, on: 1))
+    return cluster
+  }
+
+  @Test(arguments: 0...2) func `a file that was put back is not outdated`(furtherRestarts: Int) throws {
+    var cluster = try rolledBack()
+    for _ in 0..<furtherRestarts {
+      cluster.crash(0)
+      cluster.boot(0)
+    }
     #expect(cluster.olderFiles == [[:], [:]])
+    cluster.crash(1)
     #expect(cluster.served(by: 0).count == 4)
+  }
+
+  @Test func `a changed file is outdated once the master has shared and replaced it`() throws {
+    var cluster = try rolledBack()
+    let edited = cluster.ownFile(of: 1)
+    cluster.tell(1, .reconfigure(cluster.ownFile(of: 0, on: 1)))
+    cluster.run(for: .seconds(1))
+    cluster.crash(0)
+    cluster.tell(1, .reconfigure(edited))
+    cluster.boot(0)
+    #expect(cluster.olderFiles == [[0: "b"], [0: "b"]])
+  }
+
+  @Test func `without a state file, a file that was put back is outdated`() throws {
+    var cluster = try rolledBack()
+    cluster.crash(0)
+    cluster.forgetEffects()
+    cluster.boot(0)
+    #expect(cluster.olderFiles == [[0: "b"], [0: "b"]])
   }
 
   @Test(arguments: [false, true]) func `a standby's new file takes no VIP from the master`(isCut: Bool) throws {
@@ -134,8 +160,8 @@ private func removeVIP(_ file: inout ClusterSettings) { file.groups[0].virtualAd
 
   @Test func `the history is bounded, and omits the file in force`() {
     var history = FileHistory()
-    for fingerprint: UInt64 in 1...100 { history.load(fingerprint) }
-    history.load(99)
+    for fingerprint: UInt64 in 1...100 { history.load(fingerprint, peers: []) }
+    history.load(99, peers: [])
     #expect(history.replaced.count == FileHistory.mostReplaced)
     #expect(Array(history.replaced.suffix(2)) == [98, 100])
   }

@@ -24,15 +24,15 @@ extension Node {
   }
 
   mutating func compareFiles(_ heartbeat: Heartbeat, from node: Int, _ turn: inout Turn) {
-    let former: OutdatedFile? = files.history.outdated
+    let former: FileHistory = files.history
     let wasOutdated: Bool = files.isOutdated(heartbeat.sender)
     let names: [String] = settingsIndex.members.names
     let isMaster: Bool = counters.contains(.needsLease)
     files.hear(heartbeat, from: names[node], isMaster: isMaster) { [sessions] name in
       sessions.contains { $0.isAlive && names[$0.node] == name }
     }
-    if files.history.outdated != former {
-      turn.outbox.effects.append(.keepFiles(files.history))
+    if files.history != former { turn.outbox.effects.append(.keepFiles(files.history)) }
+    if files.history.outdated != former.outdated {
       reviewAssignment(&turn)
       updateAll(&turn) { $1.tellPeers() }
     } else if files.isOutdated(heartbeat.sender) != wasOutdated {
@@ -47,4 +47,8 @@ extension Node {
     else { return nil }
     return files.notice(of: reconciliation.file)
   }
+}
+
+extension ClusterSettings {
+  var peerIDs: [WireID] { nodes.indices.filter { $0 != here }.map { WireID(name: nodes[$0].name) } }
 }

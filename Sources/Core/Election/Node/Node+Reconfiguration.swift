@@ -9,7 +9,7 @@ extension Node {
     let old = settings
     if !reconciliation.peers.isEmpty || !new.hasSameGroups(as: reconciliation.file) { assumeAssignments(at: turn.now) }
     reconciliation.file = new
-    files.reload(fingerprint, nodes: new.nodes.map { WireID(name: $0.name) })
+    files.reload(fingerprint, peers: new.peerIDs)
     turn.outbox.effects.append(.keepFiles(files.history))
     let result = assignment(at: turn.now)
     adopt(result.groups, under: fingerprint, &turn)

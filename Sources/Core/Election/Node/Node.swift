@@ -68,7 +68,7 @@ package struct Node: Hashable, Codable, Sendable {
     for index in groups.indices { groups[index].remember(memory.of(groups[index].id)) }
     counters = GroupCounters(&groups, on: settings.here)
     self.groups = groups
-    files = FileComparison(memory.files, startingWith: settingsIndex.fingerprint)
+    files = FileComparison(memory.files, startingWith: settingsIndex.fingerprint, peers: settings.peerIDs)
     removed = Removed(terms: memory.terms)
     maintenance = memory.maintenance
     quorumState = QuorumState(voters: memory.voters)

@@ -158,7 +158,8 @@ struct StepRunner {
     )
     do throws(RolloutError) {
       try activate(step, verification, after: earlier)
-      // A node that is started with an earlier file counts as outdated until a reload shows that the file is meant.
+      // A node that starts with an earlier file is outdated if it runs 0.5.0, has no state file, or had that file already.
+      // A reload shows that the file is meant.
       if step.action != .reload, step.file != nil, try host.daemon(at: place)?.replacedFiles[step.node] != nil {
         _ = try host.order(.reload, at: place)
       }

@@ -1,5 +1,5 @@
 // Decides which of two differing configuration files is outdated. A master only suspects a peer's file. The peer has the
-// last word, since it alone knows whether it started with that file. Docs/Design/Election.md#outdated-files
+// last word, since it alone knows whether the operator chose that file. Docs/Design/Election.md#outdated-files
 
 import Base
 import Heartbeats
@@ -25,17 +25,17 @@ struct FileComparison: Hashable, Codable, Sendable {
     var isRejected = false
   }
 
-  init(_ history: FileHistory, startingWith fingerprint: UInt64) {
+  init(_ history: FileHistory, startingWith fingerprint: UInt64, peers ids: [WireID]) {
     self.history = history
-    self.history.load(fingerprint)
+    self.history.load(fingerprint, peers: ids)
   }
 
-  mutating func reload(_ fingerprint: UInt64, nodes: [WireID]) {
-    history.load(fingerprint)
+  mutating func reload(_ fingerprint: UInt64, peers ids: [WireID]) {
+    history.load(fingerprint, peers: ids)
     history.outdated = nil
     isConfirmed = true
     ownNotice = nil
-    peers = peers.filter { nodes.contains($0.key) }
+    peers = peers.filter { ids.contains($0.key) }
   }
 
   /// Whether the peer is outdated, and this node has replaced its file.
@@ -84,6 +84,7 @@ struct FileComparison: Hashable, Codable, Sendable {
       peer.isSuspect = (isNew && isMaster || peer.saysOutdated) && history.replaced.contains(peer.fingerprint)
     }
     if peer.fingerprint == history.current {
+      history.noteAgreement(of: heartbeat.sender)
       peer.hasAgreed = true
       peer.isSuspect = false
       peer.isRejected = false
@@ -93,7 +94,9 @@ struct FileComparison: Hashable, Codable, Sendable {
       if let known = history.outdated {
         // Two masters with different files must not change the VIPs in turns.
         guard known.replacedOn == name || !isAlive(known.replacedOn) else { return }
-      } else if isConfirmed || peer.hasAgreed || peer.isSuspect || peer.isRejected {
+      } else if isConfirmed || history.isAhead(of: heartbeat.sender) || peer.hasAgreed || peer.isSuspect
+        || peer.isRejected
+      {
         // If two masters have replaced each other's files, neither is outdated.
         peer.isRejected = true
         peer.isSuspect = false

@@ -11,19 +11,32 @@ package struct FileHistory: Hashable, Codable, Sendable {
   private(set) var replaced: [UInt64] = []
   /// Nil unless the file in force is outdated.
   var outdated: OutdatedFile?
+  /// The peers that have not been heard with the file in force since it was changed on this host. Their word does not
+  /// make it outdated, since they may still have the file that the operator is rolling back.
+  private var pending: [WireID]?
 
   static let mostReplaced: Int = 32
 
   package init() {}
 
   /// Records the file that a start or a reload has put in force.
-  package mutating func load(_ fingerprint: UInt64) {
+  package mutating func load(_ fingerprint: UInt64, peers: [WireID]) {
     guard fingerprint != current else { return }
+    // Without a state file, nothing shows that the file has changed.
+    pending = current == nil ? nil : peers
     if let current { replaced.append(current) }
     replaced.removeAll { $0 == fingerprint }
     replaced.removeFirst(max(replaced.count - Self.mostReplaced, 0))
     current = fingerprint
     outdated = nil
+  }
+
+  /// Whether the file has changed on this host, and the peer has not been heard with it since.
+  func isAhead(of peer: WireID) -> Bool { pending?.contains(peer) == true }
+
+  /// Records that a peer runs the file in force.
+  mutating func noteAgreement(of peer: WireID) {
+    if isAhead(of: peer) { pending?.removeAll { $0 == peer } }
   }
 }
 
