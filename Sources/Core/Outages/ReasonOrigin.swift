@@ -39,14 +39,14 @@ extension HandoverCause {
   fileprivate var origin: OutageCause.Origin {
     switch self {
     case .operator, .shutdown, .maintenance: .people
-    case .probe, .degraded, .superseded, .preempted: .software
+    case .probe, .degraded, .superseded, .preempted, .returned: .software
     case .coverage, .unrouted, .hiccup: .environment
     }
   }
 
   fileprivate var isPlanned: Bool {
     switch self {
-    case .operator, .shutdown, .maintenance, .preempted: true
+    case .operator, .shutdown, .maintenance, .preempted, .returned: true
     case .probe, .degraded, .coverage, .unrouted, .hiccup, .superseded: false
     }
   }

@@ -5,6 +5,7 @@ import Control
 import Election
 import FoundationEssentials
 import NIOEmbedded
+import System
 import Testing
 
 @testable import Agent
@@ -56,6 +57,32 @@ struct StateStoreTests {
     history.load(7, peers: [WireID(name: "beta")])
     store.keepFiles(history)
     #expect(try remembered().files == history)
+  }
+
+  private func suspended(since: Instant) throws -> OwnerRecord.SuspendedHandover {
+    let order = try JSONDecoder().decode(
+      OwnerRecord.ManualHandover.self,
+      from: Data(#"{"term":5,"priorities":7}"#.utf8)
+    )
+    return OwnerRecord.SuspendedHandover(handover: order, since: since, wasHandoverOnly: true)
+  }
+
+  @Test func `a suspended handover is remembered, and makes no owner`() throws {
+    var record = OwnerRecord()
+    record.suspended = try suspended(since: BootClock.now - .seconds(1))
+    store.keepOwner(record, of: Self.web)
+    #expect(try remembered().owners == [Self.web: record])
+  }
+
+  /// The host has been up for 100 s, and the boot clock read 70 s at the stop.
+  @Test(arguments: [(false, 86_400, 30), (false, -86_400, 30), (true, 600, 600), (true, -86_400, 100)])
+  func `an absence is timed by the wall clock only after a reboot`(isRebooted: Bool, byWall: Int, absence: Int) throws {
+    let now = Instant(nanoseconds: 100_000_000_000)
+    var stored = StoredSuspension(try suspended(since: now - .seconds(30)), at: now)
+    stored.time = Timestamp.now + .seconds(-byWall)
+    if isRebooted { stored.hostBoot = "another" }
+    let found: Duration = now - stored.suspended(at: now).since
+    #expect(found >= .seconds(absence) && found < .seconds(absence + 30))
   }
 
   @Test func `the process that was primary is remembered`() throws {

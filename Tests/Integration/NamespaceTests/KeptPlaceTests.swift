@@ -91,7 +91,7 @@ struct KeptPlaceTests {
     try pair.wait(for: "a new agent") { pair.status(of: host).map { $0.lease.agent != Int(agent) } == true }
   }
 
-  @Test("A manual handover outlasts a restart of the standby and a kill of the master's agent")
+  @Test("A manual handover outlasts a restart of either node and a kill of the master's agent")
   func handoverLasts() throws {
     try Cluster.settled { pair in
       let (alpha, beta) = (pair.alpha, pair.beta)
@@ -108,6 +108,10 @@ struct KeptPlaceTests {
       try pair.start(on: alpha)
       try expectToStay()
       try killAgent(of: beta, in: pair)
+      try expectToStay()
+      try pair.end(beta, by: SIGTERM)
+      try pair.wait(for: "alpha to serve") { pair.group(on: alpha)?.state == .master }
+      try pair.start(on: beta)
       try expectToStay()
 
       let client = pair.client(of: beta)

@@ -168,6 +168,8 @@ final class FakeHost: RemoteHost {
   private(set) var undo: Undo?
   var installed = "\(Version.current)"
   var refusesGroups: Bool = false
+  /// The daemon gets a group back by itself just before it is asked to, and so refuses.
+  var isAheadOfCommand = false
   /// Files with these texts in them are refused by `baton check`, by the daemon, or make the probes fail.
   var refusedByCheck: String?
   var refusedByDaemon: String?
@@ -245,7 +247,7 @@ final class FakeHost: RemoteHost {
   func take(_ group: String, at place: DaemonLocation) -> HostAnswer {
     cluster.orders.append("\(name) takes \(group)")
     if !refusesGroups { cluster.chosen = name }
-    return HostAnswer(isSuccess: !refusesGroups)
+    return HostAnswer(isSuccess: !refusesGroups && !isAheadOfCommand)
   }
 
   func order(_ order: ServiceOrder, at place: DaemonLocation) throws(RolloutError) -> HostAnswer {

@@ -125,7 +125,7 @@ private func bash(_ script: String) throws -> [String] {
     let occasion: HandBack.Occasion
     let standing: Standing
     var standby: String?
-    /// How often a refused handover is tried, and how many of the seven rounds pass.
+    /// How often a refused handover is tried, and how often the status is read in seven rounds.
     let attempts, looks: Int
   }
 
@@ -138,8 +138,8 @@ private func bash(_ script: String) throws -> [String] {
     Example(occasion: .drill, standing: .noMaster, attempts: 0, looks: 7),
     Example(occasion: .drill, standing: .ineligible, attempts: 0, looks: 7),
     Example(occasion: .drill, standing: .weightedFailure, attempts: 0, looks: 7),
-    Example(occasion: .apply, standing: .standby, attempts: 1, looks: 1),
-    Example(occasion: .apply, standing: .weightedFailure, attempts: 1, looks: 1),
+    Example(occasion: .apply, standing: .standby, attempts: 1, looks: 2),
+    Example(occasion: .apply, standing: .weightedFailure, attempts: 1, looks: 2),
     Example(occasion: .apply, standing: .master, attempts: 0, looks: 7),
     Example(occasion: .apply, standing: .noMaster, attempts: 0, looks: 7),
     Example(occasion: .apply, standing: .ineligible, attempts: 0, looks: 7),
@@ -204,6 +204,12 @@ private func bash(_ script: String) throws -> [String] {
     master.groups[0].manualHandover = .init(failbackTo: "beta")
     let kept = ScriptedDaemon([master])
     #expect(carryOut(run, on: kept).isEmpty && kept.requests.isEmpty && kept.looks == 1)
+  }
+
+  @Test(arguments: [Standing.standby, .master]) func `a refusal is reported unless the group is back`(then: Standing) {
+    let daemon = ScriptedDaemon([Standing.standby.status, then.status])
+    let said = carryOut(HandBackRun(after: .apply, groups: ["web"], rounds: 7), on: daemon)
+    #expect(said == (then == .master ? [] : ["the manual handover of web has ended"]))
   }
 
   @Test func `a hand-back that times out says so`() {

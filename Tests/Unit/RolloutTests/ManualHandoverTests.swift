@@ -20,6 +20,13 @@ import Testing
     #expect(cluster.said.contains("web moves from beta to alpha while beta restarts, and back"))
   }
 
+  @Test func `a daemon that is quicker than the command is no failure`() throws {
+    let cluster = try handedOver()
+    cluster["beta"].isAheadOfCommand = true
+    try cluster.apply(restarting)
+    #expect(cluster.said.contains("  web is back on beta, by a manual handover as before"))
+  }
+
   @Test func `a run makes none of its own`() throws {
     let cluster = try FakeCluster(running: configuration())
     try cluster.apply(restarting)

@@ -237,6 +237,7 @@ extension Group {
     delivery.handedOver(to: name, settings, &pass)
     giveBack(to: successor, &pass)
     handovers.lastMaster = successor
+    if cause.isOperatorsChoice { handovers.choice = pass.context.ids[successor] }
     terms.handOver()
     keepTerm(&pass)
     if let quorum = quorum(pass.context), !quorum.isSuspended { voting.pass(to: successor) }

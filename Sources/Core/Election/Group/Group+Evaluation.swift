@@ -24,6 +24,7 @@ extension Group {
       // Drains are reviewed before the rules run, so that an ended drain no longer entitles this node to take over.
       if !delivery.isIdle { delivery.review(drainRules(pass.context), &pass) }
       reviewOwner(&pass)
+      reviewSuspendedHandover(&pass)
       // Pings and votes depend on the candidacy, and a promotion needs their result.
       reviewPing(&pass)
       reviewVote(&pass)

@@ -30,8 +30,9 @@ extension Group {
   /// Starts or withdraws this node's request that the master hand the group over to it.
   /// Docs/Design/Election.md#preemption
   mutating func reviewPreemption(of master: Int, _ ineligibility: Ineligibility?, _ pass: inout Pass) {
-    let cause: HandoverCause = ownership.isInvited(by: master, peers, pass.context) ? .hiccup : .preempted
-    guard ineligibility == nil, let time = requestTime(to: master, for: cause, pass.context),
+    let (cause, earliest): (HandoverCause, Instant?) = claim(against: master, pass.context)
+    guard ineligibility == nil || cause == .returned && ineligibility == .awaitsOperator,
+      let time = requestTime(to: master, notBefore: earliest, pass.context),
       pass.wait(for: .damping, until: time) == .over
     else {
       if handover?.phase == .request { handovers.end(&pass) }
@@ -40,12 +41,19 @@ extension Group {
     // A pending request is replaced only if the master or the cause has changed since it was made.
     guard handover.map({ $0.phase == .request && ($0.peer != master || $0.cause != cause) }) ?? true else { return }
     handovers.begin(Handover(.request, with: master, cause: cause, pass.context), &pass)
+    if cause == .returned { noteReturnRequest(&pass) }
+  }
+
+  /// Why this node would ask the master for the group, and from when. The time is nil if it has no claim.
+  private func claim(against master: Int, _ context: Context) -> (HandoverCause, Instant?) {
+    if ownership.isInvited(by: master, peers, context) { return (.hiccup, context.now) }
+    if let time = returnTime(from: master, context) { return (.returned, time) }
+    return (.preempted, preemptionTime(of: master, context))
   }
 
   /// When this eligible node may ask the master for the group; nil if it may not.
-  private func requestTime(to master: Int, for cause: HandoverCause, _ context: Context) -> Instant? {
-    guard let earliest = cause == .hiccup ? context.now : preemptionTime(of: master, context),
-      isFitToReplace(master, context), isElectable(context), context.peers[master].isTwoWay
+  private func requestTime(to master: Int, notBefore earliest: Instant?, _ context: Context) -> Instant? {
+    guard let earliest, isFitToReplace(master, context), isElectable(context), context.peers[master].isTwoWay
     else { return nil }
     // A node that has just started cannot accept an offer until it may vote, so it does not ask earlier.
     return max(earliest, quorum(context)?.muteUntil ?? earliest)
@@ -53,18 +61,26 @@ extension Group {
 
   /// When this node may ask a master of lower rank for the group; nil if it may not.
   private func preemptionTime(of master: Int, _ context: Context) -> Instant? {
-    guard settings.preempt, !isFailbackHeld(context), !probes.following.isActive, let record = peers[master].record,
-      record.state == .master,
-      record.displaced?.node != context.ids[context.here],
+    guard settings.preempt, !isFailbackHeld(context), let record = requestableMaster(master, context),
       Rank(record, address: context.addresses[master]) < ownRank(context),
-      !context.isOutdated(beside: master),
       peers.contenders(above: ownRank(context), in: settings, context)
         .allSatisfy({ context.outdatedNodes.contains($0.node) })
     else { return nil }
-    // The `backup` hook may be about to restart the service.
-    let afterHook: Instant = hooks.awaitsBackupHook ? since + HookGrace.longest : since
-    return provenAt(context).map { max($0, afterHook, delivery.bgpSessions.provenAt(after: reason, settings) ?? $0) }
+    return provenAt(context).map {
+      max($0, backupHookEnds, delivery.bgpSessions.provenAt(after: reason, settings) ?? $0)
+    }
   }
+
+  /// The master's report, unless something rules out an optional move to this node.
+  func requestableMaster(_ master: Int, _ context: Context) -> GroupRecord? {
+    guard !probes.following.isActive, let record = peers[master].record, record.state == .master,
+      record.displaced?.node != context.ids[context.here], !context.isOutdated(beside: master)
+    else { return nil }
+    return record
+  }
+
+  /// Until when an optional move waits for the `backup` hook, which may be about to restart the service.
+  var backupHookEnds: Instant { hooks.awaitsBackupHook ? since + HookGrace.longest : since }
 
   // MARK: A manual handover lasts
 
@@ -87,10 +103,13 @@ extension Group {
       !ownership.isOwner || handover.priorities != priorityDigest(pass.context)
         || isMaster && !needsLasting(pass.context)
     else { return }
-    endManualHandover(&pass)
+    ownership.record.handover = nil
+    pass.tellPeers()
   }
 
+  /// Allows failback again, at the operator's request.
   mutating func endManualHandover(_ pass: inout Pass) {
+    ownership.record.suspended = nil
     if ownership.record.handover.take() != nil { pass.tellPeers() }
   }
 
@@ -117,7 +136,7 @@ extension Group {
     Rank(priority: settings.priorities[node] ?? 0, address: context.addresses[node])
   }
 
-  private func priorityDigest(_ context: Context) -> UInt64 {
+  func priorityDigest(_ context: Context) -> UInt64 {
     let entries: [String] = zip(context.names, settings.priorities).compactMap { name, priority in
       priority.map { "\(name) \($0)" }
     }

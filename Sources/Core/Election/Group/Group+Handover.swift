@@ -56,7 +56,7 @@ extension Group {
     let answer: HandoverPhase? = answer(to: offer, context)
     if answer == .ready { return .accepted }
     let isAble: Bool =
-      peers.canSucceed(successor, byOperator: isManual, context)
+      peers.canSucceed(successor, byOperator: isManual || offer.cause == .returned, context)
       || offer.cause.movesUnhealthyGroup && peers.canKeep(successor, context)
       || peers.report(of: successor, context)?.servesOn != nil
     return answer == .refuse || !isAble ? .declined : .open

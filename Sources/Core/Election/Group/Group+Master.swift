@@ -279,6 +279,9 @@ extension Group {
       // A request from an earlier term is obsolete, even if the peer's withdrawal was never received.
       let record = peers.report(of: node, context), record.term >= terms.current
     else { return nil }
+    if record.cause == .returned {
+      return followsRanks && grantsReturn(to: node, context) ? RequestedMove(successor: node, cause: .returned) : nil
+    }
     if phase == .demand {
       guard let successor = context.ids.firstIndex(of: record.handoverPeer), successor != context.here,
         peers.canSucceed(successor, byOperator: true, context), !isLessAble(successor, context),

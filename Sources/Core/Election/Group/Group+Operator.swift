@@ -6,10 +6,20 @@ extension Group {
   /// Begins a manual handover, or answers with a refusal. Without a target, a master picks the best successor, and a
   /// backup picks itself.
   mutating func operatorHandover(id request: UInt64, to target: Int?, isForced: Bool = false, _ pass: inout Pass) {
+    let deadline: Instant = pass.now + Handovers.requestTimeout + settings.hookTimeout
+    if target == nil || target == pass.here, handover?.phase == .ready, handover?.cause == .returned,
+      handovers.request == nil
+    {
+      // The group is on its way here after a restart, so the command only waits for it.
+      return handovers.accept(OperatorRequest(id: request, target: pass.here, deadline: deadline))
+    }
     if let refusal = refusal(of: target, isForced: isForced, pass.context) {
+      // Naming the master moves nothing, but tells it to keep the group from a restarted node.
+      if let target, target == (isMaster ? pass.here : peers.incumbent(pass.context)) {
+        handovers.choice = pass.context.ids[target]
+      }
       return pass.emit(.answer(request: request, .refused(refusal)))
     }
-    let deadline: Instant = pass.now + Handovers.requestTimeout + settings.hookTimeout
     switch election {
     case .native:
       guard let target = target ?? (isMaster ? defaultSuccessor(pass.context) : pass.here) else { return }

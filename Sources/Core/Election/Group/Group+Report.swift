@@ -25,6 +25,7 @@ extension Group {
       verdicts: probes.health.packedVerdicts,
       reason: (ineligibility.map { Reason.ineligible($0) } ?? reason).code
     )
+    if demandsReturn { (record.handover, record.handoverPeer) = (.demand, context.ids[context.here]) }
     let routed: Reachability = reachability(context)
     record.lacking = UInt16(clamping: addresses.availability.lacking + routed.unrouted)
     record.unrouted = UInt16(clamping: routed.unrouted)

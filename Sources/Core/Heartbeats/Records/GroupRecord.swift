@@ -245,6 +245,10 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
   case unrouted = 7
   case hiccup = 8
   case superseded = 9
+  case returned = 10
+
+  /// Whether a command of the operator has moved the group on purpose.
+  package var isOperatorsChoice: Bool { self == .operator || self == .maintenance }
 
   /// Whether the group moves even to a node whose configuration lacks some of the VIPs.
   package var isForced: Bool { self == .shutdown || self == .probe || self == .degraded || self == .superseded }
@@ -266,6 +270,7 @@ package enum HandoverCause: UInt8, Hashable, Sendable, CaseIterable, CustomStrin
     case .unrouted: "the master lacked a BGP session"
     case .hiccup: "the old master is back from a hiccup"
     case .superseded: "the other database was promoted later"
+    case .returned: "the node that the operator chose is back from a restart"
     }
   }
 }

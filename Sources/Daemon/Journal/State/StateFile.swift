@@ -18,6 +18,8 @@ package struct StateFile: Codable, Equatable {
   var masterTerms: [String: UInt64]?
   /// The manual handovers that have made this node master, by group name.
   var handovers: [String: OwnerRecord.ManualHandover]?
+  /// The manual handovers that a stop of this node has suspended, by group name.
+  var suspendedHandovers: [String: StoredSuspension]?
   /// The groups of which this node is master, by name.
   var incumbencies: [String: OwnerRecord.Service]?
   /// The ID of the peer that owns a group, by group name.

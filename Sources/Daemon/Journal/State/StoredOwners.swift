@@ -2,12 +2,13 @@
 
 import Base
 import Election
+import System
 
 extension StateFile {
   /// The names of the groups that have a record.
   var ownedGroups: Set<String> {
     Set((masterTerms ?? [:]).keys).union((owners ?? [:]).keys).union((handovers ?? [:]).keys)
-      .union((incumbencies ?? [:]).keys)
+      .union((incumbencies ?? [:]).keys).union((suspendedHandovers ?? [:]).keys)
   }
 
   subscript(ownerOf group: String) -> OwnerRecord {
@@ -16,6 +17,7 @@ extension StateFile {
       record.masterTerm = masterTerms?[group] ?? 0
       record.service = incumbencies?[group]
       record.handover = handovers?[group]
+      record.suspended = suspendedHandovers?[group]?.suspended(at: BootClock.now)
       record.masterHook = masterHooks?[group]
       if record.service != nil || record.handover != nil { record.owner = .here }
       if let peer = owners?[group] { record.owner = .peer(WireID(rawValue: peer)) }
@@ -29,6 +31,7 @@ extension StateFile {
       store(newValue.masterTerm == 0 ? nil : newValue.masterTerm, in: &masterTerms)
       store(newValue.service, in: &incumbencies)
       store(newValue.handover, in: &handovers)
+      store(newValue.suspended.map { StoredSuspension($0, at: BootClock.now) }, in: &suspendedHandovers)
       store(newValue.masterHook, in: &masterHooks)
       store(newValue.owner?.peer?.rawValue, in: &owners)
     }

@@ -13,7 +13,7 @@ struct TolerantStateFile: Decodable {
   private enum Field: String, CodingKey {
     case terms, isInMaintenance, maintenanceUntil, maintenanceMilliseconds, longestIntervalMicroseconds, addresses,
       routing, drains, agent, voters, roles, handoverOnly, lastServed, masterTerms, handovers, incumbencies,
-      sharedFailures, owners, masterHooks, configurations
+      sharedFailures, owners, masterHooks, configurations, suspendedHandovers
   }
 
   init(from decoder: any Decoder) throws {
@@ -52,6 +52,7 @@ struct TolerantStateFile: Decodable {
     file.owners = take([String: UInt32].self, .owners, from: fields)
     file.masterHooks = take([String: UInt64].self, .masterHooks, from: fields)
     file.handovers = take([String: OwnerRecord.ManualHandover].self, .handovers, from: fields)
+    file.suspendedHandovers = take([String: StoredSuspension].self, .suspendedHandovers, from: fields)
     file.sharedFailures = take([String: [String]].self, .sharedFailures, from: fields)
     damaged.sort()
   }

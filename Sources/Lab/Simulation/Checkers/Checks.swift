@@ -27,6 +27,7 @@ struct Checks {
   let rivals = RivalCheck()
   let anycast = AnycastCheck()
   let manual = ManualCheck()
+  let returns = ReturnCheck()
   let hiccups = HiccupCheck()
   let authenticity = AuthenticityCheck()
 

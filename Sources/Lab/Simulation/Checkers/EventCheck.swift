@@ -12,6 +12,7 @@ final class EventCheck {
     world.checks.rivals.noted(event, host, world)
     world.checks.anycast.noted(event, host, world)
     world.checks.manual.noted(event, host, world)
+    world.checks.returns.noted(event, host, world)
     defer { world.checks.wire.noted(event, host, world) }
     if case .peerDead(let node, let silence, let challenges) = event {
       return judgeDeath(of: node, silence, challenges, host, world)

@@ -1,5 +1,5 @@
 // A host that needs the operator becomes master only when one has just asked for a handover, when no other host has been master since it
-// was, or when it takes back what it has just handed over or lost in a hiccup.
+// was, or when it takes back what it has just handed over or lost in a hiccup or a restart.
 
 import Election
 import Settings
@@ -29,6 +29,8 @@ final class ManualCheck {
     if isListed || !world.plan.manualHosts(for: host).contains(host) { deciders[group] = host }
     guard isListed, lastMasters[group] != host else { return }
     if case .handedOverBy(_, .hiccup, _) = reason, formerMasters[group] == host { return }
+    // `ReturnCheck` looks for the operator's word behind this one.
+    if case .handedOverBy(_, .returned, _) = reason { return }
     let patience: Duration = .seconds(3) + Plan.hookTimeout * 2 + (world.plan.drain ?? .zero)
     if let asked = askedAt[group], world.now - asked < patience.nanoseconds { return }
     // A successor whose kernel is silent fails only after the kernel timeout, which grows with the detection time.

@@ -71,6 +71,8 @@ package struct Fault: Hashable, Sendable, CustomStringConvertible {
     var failsProbe: Bool { service != nil || load != nil || self == .secondProbe }
     /// Whether the host keeps its connections, and returns without having been told to leave.
     var isHiccup: Bool { port != nil || [.stall, .pause, .suspend, .kill].contains(self) }
+    /// Whether the agent stops in order.
+    var isStop: Bool { self == .restart || self == .reboot }
     /// Whether it keeps nothing from working.
     var isHarmless: Bool { self == .reload || self == .forgery }
   }

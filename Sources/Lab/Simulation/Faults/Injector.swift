@@ -82,7 +82,7 @@ final class Injector {
       if incident.kind == .secondProbe, world.failsSecondProbe(of: 0, on: incident.host) { return pending -= 1 }
       let index: Int = history.begin(incident, world)
       for command in commands(toBegin: incident, world) { world.apply(command) }
-      let isStop: Bool = incident.kind == .restart || incident.kind == .reboot
+      let isStop: Bool = incident.kind.isStop
       world.schedule(.fault(isStop ? .awaitExit(index) : .end(index)), in: isStop ? .zero : incident.fault.span)
       if incident.fault.hasStalls { take(.stall(index), world) }
     case .stall(let index):

@@ -1,8 +1,10 @@
 // No needless move: trouble on another host, a failure that all services share, and Baton's own hook move nothing and
-// break no connection. Place kept: after a hiccup the group is where it was, with its connections.
+// break no connection. Place kept: after a hiccup the group is where it was, with its connections. After a restart
+// it is where the operator had put it.
 
 import Base
 import ConfigFile
+import Election
 import Health
 import Settings
 
@@ -30,6 +32,9 @@ struct Placement {
       return [
         needlessMove ?? (isRestarted(on: home) ? nil : reset(.needlessReset, on: home)), drainLoss(besides: home),
       ]
+    }
+    if group.returns(to: home, world.plan), own.allSatisfy(\.kind.isStop), hasEnded {
+      return [displacement(from: home)]
     }
     guard areHiccups(own, of: home), hasEnded else { return [] }
     return [displacement(from: home) ?? reset(.connectionLost, on: home), drainLoss(besides: home)]
@@ -145,6 +150,11 @@ extension GroupHistory {
   func preferred(at moment: Moment, _ plan: Plan) -> Int? {
     guard plan.preempt else { return nil }
     return moment.candidates.filter(moment.isFit).max { plan.rank(of: $0) < plan.rank(of: $1) }
+  }
+
+  /// Whether a manual handover, and not its priority, gives the host the group back after a restart.
+  func returns(to host: Int, _ plan: Plan) -> Bool {
+    isHandedOver && host == home && host != plan.best && printed.settings.returnsAfterRestart
   }
 
   /// When the agent started that had a failback coming at the beginning; nil if none had.

@@ -2,6 +2,7 @@
 // the end exactly one host answers, and with `preempt` the best one. Told: no client waits on a connection that is gone.
 
 import Base
+import Election
 
 /// Judges how a group comes to rest.
 struct Rest {
@@ -54,10 +55,15 @@ struct Rest {
     return Finding(.notBest, "\(group.name) ends on \(Plan.names[server]), though \(Plan.names[best]) is better")
   }
 
-  /// Each failback leads to a higher priority, so only a few can come in a row.
+  /// Each failback leads to a higher priority, so only a few can come in a row. The return to a restarted host that
+  /// the operator chose counts as one.
   private func failbacks(of group: GroupHistory) -> [Int64] {
     let plan: Plan = world.plan
-    return group.moves.filter { plan.rank(of: $0.to) > plan.rank(of: $0.from) }.map(\.time)
+    let back: Int64? = group.promotions.last { promotion in
+      if case .handedOverBy(_, .returned, _) = promotion.reason { true } else { false }
+    }?.time
+    let arrival: Int64? = back.flatMap { time in group.moves.first { $0.time >= time }?.time }
+    return group.moves.filter { plan.rank(of: $0.to) > plan.rank(of: $0.from) || $0.time == arrival }.map(\.time)
   }
 
   private func lateFailback(dueAt due: Int64) -> Finding? {

@@ -53,10 +53,11 @@ struct Truthfulness {
     case .handedOverBy(let node, .probe, _), .handedOverBy(let node, .degraded, _),
       .handedOverBy(let node, .superseded, _):
       return wasUnhealthy(node)
-    case .handedOverBy(let node, .shutdown, _): return had(node) { $0.kind == .restart || $0.kind == .reboot }
+    case .handedOverBy(let node, .shutdown, _): return had(node, \.kind.isStop)
     case .handedOverBy(let node, .maintenance, _):
       return world.judge.operators.inMaintenance.contains { Plan.names[$0] == node }
     case .handedOverBy(_, .operator, _): return world.judge.operators.hasAsked(for: group.index)
+    case .handedOverBy(_, .returned, _): return had(Plan.names[host], \.kind.isStop)
     case .handedOverBy(_, .hiccup, _): return wasAway(Plan.names[host])
     case .handedOverBy(let node, .preempted, _):
       guard let giver = Plan.names.firstIndex(of: node) else { return false }

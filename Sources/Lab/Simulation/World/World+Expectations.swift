@@ -182,7 +182,7 @@ extension World {
   /// `preempt`.
   private func isRecovering(_ group: Int, on host: SimulatedHost) -> Bool {
     guard let context = context(of: host), let group = self.group(group, on: host) else { return false }
-    return group.sparedUntil != nil || group.record(context).awaitsReturn
+    return group.sparedUntil != nil || group.record(context).awaitsReturn || group.expectsReturn
   }
 
   /// Whether a host may not hold a group for now, such as one that is leaving, or whose hook has refused it.

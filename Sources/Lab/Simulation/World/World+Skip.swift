@@ -44,7 +44,7 @@ extension World {
         return session.isTwoWay
       }
         && agent.node.groups.allSatisfy { group in
-          guard group.handover == nil, time - group.since > .seconds(12) else { return false }
+          guard group.handover == nil, !group.expectsReturn, time - group.since > .seconds(12) else { return false }
           switch group.state {
           case .backup(let backup): return backup.masterlessSince == nil
           case .master: return group.isHolding

@@ -79,7 +79,11 @@ package struct HandBackRun: Hashable, Sendable {
       return true
     case .ask(let isLastAttempt):
       if daemon.handOver(group, to: status.node) { return true }
-      if occasion == .apply { say("the manual handover of \(group) has ended") }
+      // The command is refused if the group has just returned by itself.
+      if occasion == .apply, daemon.status(of: group)?.groups.first(where: { $0.name == group })?.master != status.node
+      {
+        say("the manual handover of \(group) has ended")
+      }
       return isLastAttempt
     }
   }

@@ -182,8 +182,9 @@ struct StepRunner {
     if step.action != .reload, !isRollback { try restoreHandovers(to: step.host) }
   }
 
-  /// A stop of the master or a change of priorities ends a manual handover. This repeats the handover if the priorities are
-  /// those from before the run. A failure is only reported, since another file would not mend it.
+  /// Repeats a manual handover if the priorities are those from before the run. A daemon does not get the group back by
+  /// itself after other priorities, if it ran 0.5.0, or if the group has a promoting hook or a provider. A failure is only
+  /// reported, since another file would not mend it.
   ///
   /// - Parameter found: The host as it was before the run.
   func restoreHandovers(to found: HostState) throws(RolloutError) {
@@ -209,7 +210,10 @@ struct StepRunner {
     if group.master == found.node { return group.hasManualHandover ? nil : "the failback of \(name) is not held" }
     guard group.master != nil, group.isEligible == true else { return "\(found.node) cannot take \(name) back yet" }
     let answer: HostAnswer = try host.take(name, at: found.place)
-    guard answer.isSuccess else { throw RolloutError(.failed, "cannot hand \(name) back", details: answer.lines) }
+    // The command is refused if the group has just returned by itself.
+    if !answer.isSuccess, try host.daemon(at: found.place)?.handedOver.contains(name) != true {
+      throw RolloutError(.failed, "cannot hand \(name) back", details: answer.lines)
+    }
     console.say("  \(name) is back on \(found.node), by a manual handover as before")
     return nil
   }

@@ -31,6 +31,8 @@ struct SmallCluster {
     var frames: UInt64 = 0
     /// It poses as release 0.3.0, which neither sends nor reads the blocks by which a master keeps its place.
     var isOld: Bool = false
+    /// It takes the cause `returned` for the operator's, as release 0.5.0 does.
+    var knowsNoReturn = false
     /// What each probe finds when it runs afresh.
     var services: [String: ProbeOutcome] = [:]
 
@@ -174,6 +176,10 @@ struct SmallCluster {
         (record.resumes, record.lastingSince, record.servesOn, record.reception) = (nil, nil, nil, nil)
         (record.isFenced, record.handoverOnly) = (false, nil)
         heartbeat.groups[index] = record
+      }
+      for index in heartbeat.groups.indices
+      where hosts[peer].knowsNoReturn && heartbeat.groups[index].cause == .returned {
+        heartbeat.groups[index].cause = .operator
       }
       inputs.append((peer, .heartbeat(heartbeat)))
     case .addAddresses(let group, let operation, _), .removeAddresses(let group, let operation, _),

@@ -84,7 +84,7 @@ extension Delivery {
   /// Whether a handover with this cause involves `DrainRules`. The default drain is only for the moves that Baton makes
   /// although nothing is wrong with the master.
   func mayDrain(after cause: HandoverCause) -> Bool {
-    drainsByDefault ? cause == .preempted || cause == .hiccup : drainOrOverlap != nil
+    drainsByDefault ? cause == .preempted || cause == .hiccup || cause == .returned : drainOrOverlap != nil
   }
 
   /// Whether the successor in such a handover forwards packets to the old master.

@@ -45,7 +45,7 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
   }
 
   /// Whether the operator has asked, on any node, that this node take the group, or a successor is handing it back
-  /// after a hiccup.
+  /// after a hiccup or a restart.
   static func isAsked(_ handovers: Handovers, _ terms: Terms, _ peers: PeerTable, _ context: Context) -> Bool {
     if handovers.request?.target == context.here || handovers.current?.phase == .ready { return true }
     return peers.indices.contains { node in
@@ -54,7 +54,7 @@ struct HandoverOnlyMoves: Hashable, Codable, Sendable {
       }
       switch record.handover {
       case .demand: return record.term >= terms.current
-      case .offer, .release: return record.cause == .operator || record.cause == .hiccup
+      case .offer, .release: return [.operator, .hiccup, .returned].contains(record.cause)
       case .none, .request, .ready, .refuse: return false
       }
     }

@@ -36,6 +36,10 @@ struct Handovers: Hashable, Codable, Sendable {
   /// Whether this node's preemption is suspended, because the operator moved the group from it to a VRRP router, which
   /// cannot report a manual handover itself.
   var isPreemptionHeld: Bool = false
+  /// The node to which the operator has last moved the group; nil if this agent has seen no such move.
+  var choice: WireID?
+  /// When this node gives up asking for the group of a suspended manual handover; nil until it has asked.
+  var returnRequestEnds: Instant?
 
   /// The timeout of `baton handover`, not counting the time for hooks.
   static let requestTimeout: Duration = .seconds(2)

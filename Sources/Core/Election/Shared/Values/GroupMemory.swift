@@ -25,6 +25,18 @@ package struct OwnerRecord: Hashable, Codable, Sendable {
     package let priorities: UInt64
   }
 
+  /// A manual handover whose master has stopped in order.
+  package struct SuspendedHandover: Hashable, Codable, Sendable {
+    package let handover: ManualHandover
+    package let since: Instant
+    /// Whether the operator chose this node although it was `handover-only`.
+    package let wasHandoverOnly: Bool
+
+    package init(handover: ManualHandover, since: Instant, wasHandoverOnly: Bool) {
+      (self.handover, self.since, self.wasHandoverOnly) = (handover, since, wasHandoverOnly)
+    }
+  }
+
   /// Nil while no owner is known.
   package var owner: Owner?
   /// The last term in which this node was master; 0 if it never was.
@@ -33,6 +45,8 @@ package struct OwnerRecord: Hashable, Codable, Sendable {
   package var service: Service?
   /// The manual handover that has made this node the owner, and suspends failback.
   package var handover: ManualHandover?
+  /// The manual handover by which this node gets the group back after a restart.
+  package var suspended: SuspendedHandover?
   /// With `run-hooks: when-final`, a hash of the `master` hook and the VIPs. Nil unless the hook has finished and is
   /// still in effect.
   package var masterHook: UInt64?

@@ -115,13 +115,14 @@ class Service:
             )
 
     def take_back(self, group: str, priorities: dict, here: str) -> None:
-        """Repeats the manual handover that the restart has ended. A `before-` hook may fence a host, so it asks only once."""
+        """Repeats a manual handover that the daemon has not restored. A `before-` hook may fence a host, so it asks only once."""
         self.wait(self.module.params["patience"], lambda status: named(group, status).get("master", True))
         now = named(group, self.status() or {"groups": []})
         if not now or not now["preempt"] or priorities_of(now) != priorities or now["master"] == here:
             return
         failed, _, errors = self.module.run_command(["baton", "handover", *self.socket, "--to", here, "--", group])
-        if failed:
+        # The command is refused if the group has just returned by itself.
+        if failed and named(group, self.status() or {"groups": []}).get("master") != here:
             self.module.warn(f"the manual handover has ended: {errors.strip()}; run `baton handover {group} --to {here}`")
 
     def refusals(self, *options: str) -> list:
