@@ -145,7 +145,7 @@ import Testing
   @Test(arguments: [
     ("#!/usr/bin/env sh -e\n", "needs sh -e"), ("#!/etc/passwd\n", "may not run /etc/passwd"),
     ("#!/bin/sh\r\ntrue\r\n", "has Windows line endings"),
-    ("true\n", "does not begin with `#!`"),
+    ("true\n", nil), ("\n#!/bin/sh\ntrue\n", nil),
     ("#!/usr/bin/python9\n", "needs /usr/bin/python9, which is not there"),
     ("#!/usr/bin/env -S A=1 python9 -u\n", "needs python9, which is in none of /usr/local/sbin:"),
     ("#!\n", "names no interpreter"), ("#!/usr/bin/env sh\n", nil), ("#! /bin/sh -e\n", nil),

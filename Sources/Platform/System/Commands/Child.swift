@@ -99,13 +99,9 @@ package struct Child: ~Copyable {
     let path = arguments.first ?? ""
     let output = try Pipe()
     let error = try Pipe()
-    let words = CStrings(arguments)
     let environment = CStrings(identity.environment.map { "\($0)=\($1)" }.sorted() + variables)
-    let executable = CStrings([path])
 
     var start = command_start()
-    start.path = UnsafePointer(executable.pointers[0])
-    start.arguments = UnsafePointer(words.pointers.baseAddress)
     start.environment = UnsafePointer(environment.pointers.baseAddress)
     start.input = input
     start.output = output.writer.number
@@ -114,15 +110,16 @@ package struct Child: ~Copyable {
     start.uid = identity.user.id
     start.gid = identity.user.group
     start.group_count = identity.groups.count
-    let pid = identity.groups.withUnsafeBufferPointer { groups in
-      start.groups = groups.baseAddress
-      return start_command(&start)
+    var (pid, code): (pid_t, Int32) = Self.spawn(arguments, groups: identity.groups, &start)
+    // The kernel is asked first, since it also checks that the user may execute the file.
+    if pid < 0, code == ENOEXEC, case .absent = Shebang(of: path) {
+      (pid, code) = Self.spawn([Shebang.defaultInterpreter] + arguments, groups: identity.groups, &start)
     }
     guard pid > 0 else {
       let operation =
         start.failed_step == COMMAND_STEP_USER
         ? "become user \(identity.user.name)" : "start \(ProgramPath.shown(path))"
-      throw StartFailure(.last(operation))
+      throw StartFailure(SystemError(operation, code: code))
     }
     let watch = open_process(pid)
     let cause = errno
@@ -137,6 +134,20 @@ package struct Child: ~Copyable {
     parent = .this(pid)
     self.output = output.reader
     self.error = error.reader
+  }
+
+  /// Returns the process ID, or -1 with the error's code.
+  private static func spawn(_ arguments: [String], groups: [gid_t], _ start: inout command_start) -> (pid_t, Int32) {
+    let words = CStrings(arguments)
+    start.path = UnsafePointer(words.pointers[0])
+    start.arguments = UnsafePointer(words.pointers.baseAddress)
+    let result: (pid_t, Int32) = groups.withUnsafeBufferPointer { list in
+      start.groups = list.baseAddress
+      let pid: pid_t = start_command(&start)
+      return (pid, errno)
+    }
+    withExtendedLifetime(words) {}
+    return result
   }
 
   /// Readable when the process has ended.

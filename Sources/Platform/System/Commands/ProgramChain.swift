@@ -22,10 +22,8 @@ struct ProgramChain {
     execute(arguments, for: nil)
   }
 
-  /// - Parameters:
-  ///   - caller: The file that names this program; nil for the configuration.
-  ///   - isLaunched: Whether text without `#!` would be given to a shell.
-  private mutating func execute(_ words: [String], for caller: String?, isLaunched: Bool = false) {
+  /// - Parameter caller: The file that names this program; nil for the configuration.
+  private mutating func execute(_ words: [String], for caller: String?) {
     let path: String = words.first ?? ""
     guard files.count < Self.mostFiles else { return note("\(path) is its own interpreter") }
     guard let file: PathWalk.Entry = reach(path, for: caller) else { return }
@@ -33,7 +31,9 @@ struct ProgramChain {
     if geteuid() == 0, access(path, X_OK) != 0 { note("\(path) may not be run; is its file system mounted noexec?") }
     switch Shebang(of: path) {
     case .broken(let cause): note(cause)
-    case .absent: if !isLaunched { note("\(path) does not begin with `#!` and an interpreter, such as `#!/bin/sh`") }
+    case .absent:
+      require(S_IROTH, to: "read", file)
+      execute([Shebang.defaultInterpreter], for: path)
     case .binary(let loader): if let loader { _ = reach(loader, for: path) }
     case .script(let interpreter):
       require(S_IROTH, to: "read", file)
@@ -47,7 +47,7 @@ struct ProgramChain {
       let start: ProgramChain = self
       for command in commands {
         var branch: ProgramChain = start
-        branch.execute(command, for: caller ?? path, isLaunched: true)
+        branch.execute(command, for: caller ?? path)
         files += branch.files.dropFirst(start.files.count)
         obstacle = obstacle ?? branch.obstacle
         isComplete = isComplete && branch.isComplete
@@ -58,7 +58,7 @@ struct ProgramChain {
         isComplete = false
         return note("\(caller ?? path) needs \(next[0]), which is in none of \(searchPath)")
       }
-      execute([found] + next.dropFirst(), for: caller ?? path, isLaunched: true)
+      execute([found] + next.dropFirst(), for: caller ?? path)
     }
   }
 

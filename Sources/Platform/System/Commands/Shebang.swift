@@ -9,9 +9,12 @@ enum Shebang {
   case script([String])
   /// Also a file that cannot be read.
   case binary(loader: String?)
-  /// Text without `#!`, which only shells and execvp(3) run.
+  /// Text without `#!`, which the kernel refuses.
   case absent
   case broken(String)
+
+  /// The interpreter of text without `#!`, as in shells, execvp(3) and keepalived.
+  static let defaultInterpreter: String = "/bin/sh"
 
   init(of path: String) {
     guard let beginning: [UInt8] = Self.beginning(of: path) else {
