@@ -21,6 +21,14 @@ extension ProbeFault: CustomStringConvertible {
   package var description: String { "\(name): \(outcome.map(String.init(describing:)) ?? "no result yet")" }
 }
 
+/// The probes' results at one moment, from which a hook can work out a priority of its own.
+package struct ProbeSummary: Hashable, Sendable {
+  /// The names of the failing probes, whatever their consequence.
+  package let failing: [String]
+  /// The points that passing probes add to the priority.
+  package let gain: Int
+}
+
 extension ProbeResult {
   /// Whether `when-full: keep` keeps this attempt from counting.
   package func isExcusedAsFull(by probe: ProbeSpecification) -> Bool { isFull && probe.whenFull == .keep }
@@ -205,6 +213,13 @@ package struct GroupHealth: Hashable, Codable, Sendable {
       }
     }
     return min(max(base + gained, 1), 254)
+  }
+
+  package var summary: ProbeSummary {
+    ProbeSummary(
+      failing: probes.filter { $0.state == .failing }.map(\.specification.name),
+      gain: probes.reduce(0) { $0 + $1.gain }
+    )
   }
 
   /// Returns the effective priority without the deductions for probes that are not passing.

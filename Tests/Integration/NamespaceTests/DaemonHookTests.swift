@@ -55,6 +55,27 @@ extension BatonTests {
       }
     }
 
+    @Test("Scripts without `#!` run, and a state hook hears which probes fail")
+    func plainScripts() throws {
+      try Cluster.inLab { pair in
+        let (alpha, directory) = (pair.alpha, pair.alpha.directory)
+        let hook = #"echo "$1 [$BATON_FAILING_PROBES] $BATON_ADDED_PRIORITY" >> \#(directory)/heard"#
+        for (name, text) in [("hook", hook), ("check", "\n#!/bin/sh\ntrue")] {
+          try Files.write(text + "\n", to: "\(directory)/\(name)")
+          chmod("\(directory)/\(name)", 0o755)
+        }
+        var plan = DaemonPlan()
+        plan.probes =
+          "{ own: { exec: [\(directory)/check], user: root }, "
+          + "other: { listener: 81, on-failure: ignore, fall: 1 } }"
+        plan.hooks = "{ master: [\(directory)/hook, x] }"
+        try pair.write(plan, on: alpha)
+        try pair.start(on: alpha)
+        try pair.wait(for: "the master hook") { !heard(alpha).isEmpty }
+        #expect(heard(alpha).first == "x [other] 0")
+      }
+    }
+
     @Test("A probe that has become unsafe keeps its verdict, and the other node warns of it")
     func unsafeProbe() throws {
       try Cluster.inLab { pair in

@@ -15,7 +15,7 @@ extension Group {
   mutating func notifyHook(of state: GroupState, _ pass: inout Pass) {
     guard state == hooks.notified || waitForFinalMove(&pass) == .over else { return }
     self.state.updateMastership { $0.hookRun = $0.hookRun ?? MasterHookRun(at: pass.now) }
-    hooks.notify(of: state, term: terms.current, reason: reason, settings, &pass)
+    hooks.notify(of: state, term: terms.current, reason: reason, probes: probes.health.summary, settings, &pass)
   }
 
   /// Runs a postponed state hook. A hook waits until a move is final, or until a drain has ended, because it may stop
@@ -59,7 +59,7 @@ extension Group {
 
   /// A transition from the current state to itself, for running a hook again.
   private var standingTransition: Transition {
-    Transition(from: publicState, to: publicState, term: terms.current, reason: reason)
+    Transition(from: publicState, to: publicState, term: terms.current, reason: reason, probes: probes.health.summary)
   }
 
   /// Reruns the state hook if a reload has made its last run outdated, once no VIP is missing.

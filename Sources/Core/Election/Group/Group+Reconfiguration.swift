@@ -88,7 +88,7 @@ extension Group {
     state.forgetPlannedRelease()
     cancelUnneededHooks(&pass)
     reason = .ineligible(.notParticipating)
-    hooks.notify(of: .fault, term: terms.current, reason: reason, settings, &pass)
+    hooks.notify(of: .fault, term: terms.current, reason: reason, probes: probes.health.summary, settings, &pass)
     return operation
   }
 

@@ -22,6 +22,9 @@ package struct HookMessage: Codable, Hashable, Sendable {
   /// The virtual service and its server, for hooks about one; nil for all others.
   @Nullable package var service: String?
   @Nullable package var server: String?
+  /// The probes that fail on this node, and the points that the others add to its priority. Only state hooks get these.
+  @Nullable package var failingProbes: [String]?
+  @Nullable package var addedPriority: Int?
 
   package struct Address: Codable, Hashable, Sendable {
     package var address: String
@@ -63,7 +66,12 @@ package struct HookMessage: Codable, Hashable, Sendable {
 
   /// The same facts in the environment, for scripts that read no JSON.
   package var environment: [String: String] {
-    let ofServer = ["BATON_SERVICE": service, "BATON_SERVER": server].compactMapValues { $0 }
+    let optional: [String: String?] = [
+      "BATON_SERVICE": service,
+      "BATON_SERVER": server,
+      "BATON_FAILING_PROBES": failingProbes?.joined(separator: " "),
+      "BATON_ADDED_PRIORITY": addedPriority.map { "\($0)" },
+    ]
     return [
       "BATON_HOOK": hook,
       "BATON_CLUSTER": cluster,
@@ -74,6 +82,6 @@ package struct HookMessage: Codable, Hashable, Sendable {
       "BATON_TERM": "\(term)",
       "BATON_REASON": reason,
       "BATON_ADDRESSES": addresses.map { "\($0.address)/\($0.prefixLength)" }.joined(separator: " "),
-    ].merging(ofServer) { first, _ in first }
+    ].merging(optional.compactMapValues { $0 }) { first, _ in first }
   }
 }

@@ -25,7 +25,7 @@ struct ProbeText {
   /// What keepalived adds to the priority while the check passes.
   private(set) var raises: Int = 0
   private(set) var findings: [Finding] = []
-  private var stoppedKeepalived: Bool = false
+  private(set) var stoppedKeepalived: Bool = false
   /// Whether all hosts asked the same node or VIP, so that the result said nothing about any one of them.
   private var askedOneHost: Bool = false
   /// The time between keepalived's verdict and its move, in which a recovery kept the VIPs in place.

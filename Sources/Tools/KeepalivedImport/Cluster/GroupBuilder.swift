@@ -53,7 +53,13 @@ struct GroupBuilder {
     takeovers = bundle.routers.flatMap { Takeover.all(of: $0, in: result, hosts: hosts, raised: probes.raised) }
     announce()
     findings += HostDifferences.inGroup(bundle, hosts: hosts)
-    var hooks = HookBuilder(bundle: bundle, hosts: hosts, priorities: ranking.result, shim: options.shim)
+    var hooks = HookBuilder(
+      bundle: bundle,
+      hosts: hosts,
+      ranking: ranking.result,
+      priorities: probes.notifyPriorities,
+      shim: options.shim
+    )
     hooks.build()
     findings += hooks.findings
     result.hooks = hooks.result

@@ -17,6 +17,8 @@ struct GroupTrackers {
     var weight: Int
     /// The circumstance in which keepalived does not let the weight count; nil when it counts.
     var ignored: String?
+    /// Whether the weight changes keepalived's priority, even if that moves nothing.
+    var changesPriority: Bool = true
 
     var key: Key { Key(kind: tracker.kind, name: tracker.name) }
   }
@@ -59,7 +61,7 @@ struct GroupTrackers {
   /// In a member of a sync group, a weighted script is not tracked, and an interface or a plain file becomes a fault.
   private static func dropWeight(of entry: inout Entry) {
     switch entry.tracker.kind {
-    case .script: if entry.weight != 0 { entry.ignored = "in a sync group" }
+    case .script: if entry.weight != 0 { (entry.ignored, entry.changesPriority) = ("in a sync group", false) }
     case .interface: (entry.weight, entry.ignored) = (0, nil)
     case .file: if entry.weight == 1 { entry.weight = 0 }
     case .process: break

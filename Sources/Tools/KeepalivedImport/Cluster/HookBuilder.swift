@@ -5,7 +5,8 @@ import Base
 struct HookBuilder {
   let bundle: Bundle
   let hosts: [ImportedHost]
-  let priorities: [ClusterFile.Priority]
+  let ranking: [ClusterFile.Priority]
+  let priorities: NotifyPriorities
   /// The program that adds keepalived's four arguments to a command.
   let shim: String
   private(set) var result: [Setting] = []
@@ -14,8 +15,15 @@ struct HookBuilder {
   /// The start of the line that tells a stop from a fault. A probe may report that its service is shutting down, too.
   private static let atStop: String = "case $BATON_REASON in *'the agent is shutting down')"
 
-  init(bundle: Bundle, hosts: [ImportedHost], priorities: [ClusterFile.Priority], shim: String) {
-    (self.bundle, self.hosts, self.priorities, self.shim) = (bundle, hosts, priorities, shim)
+  init(
+    bundle: Bundle,
+    hosts: [ImportedHost],
+    ranking: [ClusterFile.Priority],
+    priorities: NotifyPriorities,
+    shim: String
+  ) {
+    (self.bundle, self.hosts, self.shim) = (bundle, hosts, shim)
+    (self.ranking, self.priorities) = (ranking, priorities)
   }
 
   private struct Command: Hashable {
@@ -89,11 +97,17 @@ struct HookBuilder {
     return result
   }
 
-  /// The programs of the instances and of their sync group, with the words by which `notify` names each.
-  private func notifications(on host: Int) -> [(type: String, name: String, programs: Notifications)] {
-    let instances = bundle.instances(on: host).map { ("INSTANCE", $0.name, $0.notifications) }
-    let group = bundle.syncGroups[host].map { [("GROUP", $0.name, $0.notifications)] } ?? []
-    return (instances + group).filter { !$0.2.programs.isEmpty }
+  /// An instance, or a sync group, which has no router.
+  private typealias Source = (router: VirtualRouter?, name: String, programs: Notifications)
+
+  /// The programs of the instances and of their sync group.
+  private func notifications(on host: Int) -> [Source] {
+    var sources: [Source] = []
+    for router in bundle.routers {
+      if let instance = router.members[host] { sources.append((router, instance.name, instance.notifications)) }
+    }
+    if let group = bundle.syncGroups[host] { sources.append((nil, group.name, group.notifications)) }
+    return sources.filter { !$0.programs.programs.isEmpty }
   }
 
   private func commands(on host: Int) -> [[Command]] {
@@ -103,14 +117,14 @@ struct HookBuilder {
   /// The commands for an event: its own script, such as `notify_master`, and then the generic `notify`.
   private func commands(_ event: Notifications.Event, on host: Int, withAny: Bool = true) -> [Command] {
     let user = hosts[host].file?.programUser ?? "root"
-    let ranks = priorities.map { "\($0.node)=\($0.value)" }.joined(separator: " ")
     var result: [Command] = []
-    for (type, name, notifications) in notifications(on: host) {
+    for (router, name, notifications) in notifications(on: host) {
       if let program = notifications.programs[event] {
         result.append(Command(arguments: program.command, user: program.user ?? user))
       }
       if withAny, let program = notifications.programs[.any] {
-        let arguments = [shim, type, name, ranks] + program.command
+        let list: String = priorities.list(for: router, hosts: hosts, ranking: ranking)
+        let arguments: [String] = [shim, router == nil ? "GROUP" : "INSTANCE", name, list] + program.command
         result.append(Command(arguments: arguments, user: program.user ?? user))
       }
     }

@@ -11,6 +11,7 @@ struct ProbeBuilder {
   private(set) var findings: [Finding] = []
   /// What checks that pass add to the priority of each host.
   private(set) var raised: [Int: Int] = [:]
+  private(set) var notifyPriorities = NotifyPriorities()
   private(set) var effects: Set<ProbeText.Effect> = []
   /// The interfaces of tracked addresses, which Baton watches without a probe.
   private let watched: Set<String>
@@ -87,13 +88,16 @@ struct ProbeBuilder {
     findings += probe.findings
     raised[host, default: 0] += probe.raises
     let key = GroupTrackers.Key(kind: tracker.kind, name: tracker.name)
-    if let index = known.firstIndex(where: { $0.key == key }) {
+    let place: Int? = known.firstIndex { $0.key == key }
+    let name: String = place.map { result[$0].name } ?? freeName(for: tracker)
+    notifyPriorities.add(entry, on: host, as: name, canFail: !probe.stoppedKeepalived)
+    if let index = place {
       known[index].hosts.append(host)
       return compare(probe, with: known[index], on: host)
     }
     known.append(Known(key: key, settings: probe.settings, hosts: [host]))
     effects.insert(probe.effect)
-    result.append(ClusterFile.Probe(name: freeName(for: tracker), remark: probe.remark, settings: probe.settings))
+    result.append(ClusterFile.Probe(name: name, remark: probe.remark, settings: probe.settings))
   }
 
   private func target(of tracker: Tracker) -> CheckTarget {

@@ -2,6 +2,7 @@
 // are waited for.
 
 import Base
+import Health
 import Heartbeats
 import Settings
 
@@ -94,6 +95,7 @@ struct HookLedger: Hashable, Codable, Sendable {
     of state: GroupState,
     term: UInt64,
     reason: Reason,
+    probes: ProbeSummary,
     _ settings: GroupSettings,
     _ pass: inout Pass
   ) {
@@ -101,7 +103,7 @@ struct HookLedger: Hashable, Codable, Sendable {
     guard state != notified else { return }
     if state == .master { trace = .run(since: pass.now) }
     openRuns = state == .master && settings.hooks[.master] != nil ? 1 : 0
-    let transition = Transition(from: notified, to: state, term: term, reason: reason)
+    let transition = Transition(from: notified, to: state, term: term, reason: reason, probes: probes)
     notified = state
     isOutdated = false
     awaitsBackupHook =

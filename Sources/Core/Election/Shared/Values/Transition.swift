@@ -1,3 +1,4 @@
+import Health
 import Heartbeats
 import Settings
 
@@ -9,14 +10,24 @@ package struct Transition: Hashable, Sendable {
   package let reason: Reason
   /// The hook to run, or nil if the new state has no hook.
   package let hook: Hook?
+  /// Nil unless the hook is that of a state.
+  package let probes: ProbeSummary?
 
   /// - Parameter hook: The hook to run. It defaults to the hook of the new state.
-  package init(from: GroupState, to: GroupState, term: UInt64, reason: Reason, hook: Hook? = nil) {
+  package init(
+    from: GroupState,
+    to: GroupState,
+    term: UInt64,
+    reason: Reason,
+    hook: Hook? = nil,
+    probes: ProbeSummary? = nil
+  ) {
     self.hook = hook ?? Hook(to)
     self.from = from
     self.to = to
     self.term = term
     self.reason = reason
+    self.probes = probes
   }
 }
 

@@ -42,6 +42,7 @@ extension HookMessage {
   ) {
     self.init(hook, time, group, settings, from: "\(transition.from)", to: "\(transition.to)", "\(transition.reason)")
     term = transition.term
+    (failingProbes, addedPriority) = (transition.probes?.failing, transition.probes?.gain)
   }
 
   /// Creates the message for a hook about a real server that went up or down.

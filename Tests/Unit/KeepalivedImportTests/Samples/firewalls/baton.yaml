@@ -35,7 +35,7 @@ groups:
         rise: 1
     when-all-fail: drop  # as keepalived; with `keep`, the master stays if the probes fail everywhere
     hooks:
-      master: [/bin/sh, "-c", "/etc/conntrackd/primary-backup.sh primary; /usr/lib/baton/keepalived-notify GROUP gateway 'fw1=150 fw2=100' /usr/local/bin/tell 'the team'"]
-      backup: [/usr/lib/baton/keepalived-notify, GROUP, gateway, fw1=150 fw2=100, /usr/local/bin/tell, the team]
-      fault: [/bin/sh, "-c", "case $BATON_REASON in *'the agent is shutting down') ;; *) /etc/conntrackd/primary-backup.sh fault;; esac; /usr/lib/baton/keepalived-notify GROUP gateway 'fw1=150 fw2=100' /usr/local/bin/tell 'the team'"]
+      master: [/bin/sh, "-c", "/etc/conntrackd/primary-backup.sh primary; /usr/lib/baton/keepalived-notify GROUP gateway 'fw1=0 fw2=0' /usr/local/bin/tell 'the team'"]
+      backup: [/usr/lib/baton/keepalived-notify, GROUP, gateway, fw1=0 fw2=0, /usr/local/bin/tell, the team]
+      fault: [/bin/sh, "-c", "case $BATON_REASON in *'the agent is shutting down') ;; *) /etc/conntrackd/primary-backup.sh fault;; esac; /usr/lib/baton/keepalived-notify GROUP gateway 'fw1=0 fw2=0' /usr/local/bin/tell 'the team'"]
       timeout: 1m
