@@ -128,7 +128,10 @@ let package = Package(
     platform.system("CNetlink", pkgConfig: "libnl-route-3.0", apt: "libnl-route-3-dev"),
     platform.system("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
     platform.library("System", ["Base", "CLinux", logging]),  // POSIX wrappers
-    platform.library("LinuxNetwork", ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "System"]),
+    platform.library(
+      "LinuxNetwork",
+      ["Balancing", "Base", "CLinux", "CNetlink", "Connections", "Health", "Settings", "System"]
+    ),
     platform.library(
       "ConfigFile",
       [
@@ -163,7 +166,7 @@ let package = Package(
       "ControlServer",
       [
         "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Health", "Heartbeats", "Journal",
-        "Probes", "Recording", "Settings", "System", nioCore, nioPosix,
+        "LinuxNetwork", "Probes", "Recording", "Settings", "System", nioCore, nioPosix,
       ]
     ),
     daemon.library(

@@ -50,6 +50,7 @@ extension Snapshot {
       connections: settings.node.isWitness ? nil : connections.report(on: group.settings)
     )
     report.warnings += distantVoters(of: group)
+    report.bindProblem = bindProblem(of: group)
     report.links = links(of: group)
     report.unknownHolder = group.unknownHolder?.description
     report.obstacles = obstacles(of: group)

@@ -8,6 +8,7 @@ import Election
 import Glibc
 import Health
 import Journal
+import LinuxNetwork
 import Probes
 import Settings
 import System
@@ -60,6 +61,8 @@ package struct Snapshot: Sendable {
   package var speakerProblem: String?
   /// The addresses of this host on interfaces without neighbours, and those interfaces.
   var quietAddresses: [IPAddress: String] = [:]
+  /// Nil if services may bind any address.
+  var binds: BindCheck?
 
   package init(node: NodeStatus) { self.node = node }
 

@@ -6,6 +6,7 @@ import ConfigFile
 import Control
 import Election
 import Journal
+import LinuxNetwork
 import NIOCore
 import Probes
 import Settings
@@ -80,6 +81,7 @@ package final class StatusService: Sendable {
           snapshot.hooks = reports
           snapshot.arbiter = arbiter()
           snapshot.quietAddresses = InterfaceAddress.quiet()
+          if !snapshot.settings.node.isWitness { snapshot.binds = BindCheck() }
           completion(.success(snapshot))
         }
       }

@@ -34,6 +34,7 @@ extension GroupReport {
       list.add(.warning, "\(node) is in fault state: \(cause ?? reason)", isFault: true)
     }
     for probe in probes { list.add(.warning, probe.warning.map { "probe \(probe.name): \($0)" }) }
+    list.add(.notice, bindProblem)
     for index in list.indices { list[index].groups = [name] }
     return list.merged
   }

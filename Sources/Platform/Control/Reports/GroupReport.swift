@@ -83,6 +83,8 @@ package struct GroupReport: Codable, Hashable, Sendable {
   package var heartbeatsBlocked: Bool
   /// The MAC address of the unknown host to which the node leaves the VIPs, since it has heard no peer yet.
   @Nullable package var unknownHolder: String? = nil
+  /// A service on the reporting node that needs `ip_nonlocal_bind`, or may, with the remedy.
+  @Nullable package var bindProblem: String? = nil
   /// Its TCP connections; nil where they are not reset.
   @Nullable package var connections: ConnectionsReport?
   /// Its health port on the reporting node; nil where it has none.

@@ -22,6 +22,8 @@ package struct Listener: Hashable, Sendable {
   package private(set) var port: UInt16 = 0
   /// The socket's inode number, by which its process is found in /proc.
   package private(set) var socket: UInt32 = 0
+  /// Whether it has IP_FREEBIND or IP_TRANSPARENT, and so could bind an absent address. Nil before Linux 5.10.
+  package private(set) var bindsFreely: Bool?
 
   /// An IPv6 socket that is bound to an IPv4 address (`::ffff:127.0.0.1`), as Java makes them, is one for IPv4.
   package init(address: IPAddress, isV6Only: Bool) {
@@ -64,15 +66,21 @@ package struct Listener: Hashable, Sendable {
     else { return nil }
     let bytes = message.payload.dropFirst(8).prefix(Int32(family) == AF_INET ? 4 : 16)
     guard let address = IPAddress(bytes: bytes) else { return nil }
-    let isV6Only = message.attributes(after: MemoryLayout<inet_diag_msg>.size).contains {
-      $0.type == Int(INET_DIAG_SKV6ONLY) && $0.value.first == 1
+    var (isV6Only, options): (Bool, UInt8?) = (false, nil)
+    for attribute in message.attributes(after: MemoryLayout<inet_diag_msg>.size) {
+      if attribute.type == Int(INET_DIAG_SKV6ONLY) { isV6Only = attribute.value.first == 1 }
+      if attribute.type == Self.optionsAttribute { options = attribute.value.first }
     }
     self.init(address: address, isV6Only: isV6Only)
+    bindsFreely = options.map { $0 & Self.freeBindBits != 0 }
     self.port = number
     // The last field, idiag_inode.
     socket = message.payload.read(UInt32.self, at: MemoryLayout<inet_diag_msg>.size - 4) ?? 0
   }
 
+  /// INET_DIAG_SOCKOPT, which older headers lack, and the bits `freebind` and `transparent` of its first byte.
+  private static let optionsAttribute: Int = 22
+  private static let freeBindBits: UInt8 = 0x24
   private static let listening: UInt32 = 10
   private static let closed: UInt32 = 7
 }

@@ -32,7 +32,7 @@ package struct HostCheck {
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
       + neighbourAnswers() + virtualMACs() + resets() + drains() + routed
-      + healthPorts(processes) + foreignAddresses() + audit(processes) + platform() + dropIns()
+      + healthPorts(processes) + foreignAddresses() + audit(processes) + platform() + dropIns() + boundServices()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
     )
@@ -62,6 +62,13 @@ package struct HostCheck {
   }
 
   // MARK: The host's programs
+
+  private func boundServices() -> [Diagnostic] {
+    guard let binds = BindCheck() else { return [] }
+    return groups.compactMap { (group: GroupSettings) -> Diagnostic? in
+      binds.boundService(in: group, of: settings).map { warning("\(group.name): \($0.message)", $0.suggestion) }
+    }
+  }
 
   private func dropIns() -> [Diagnostic] {
     guard !configuration.programs.isEmpty else { return [] }

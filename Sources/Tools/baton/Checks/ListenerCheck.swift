@@ -52,6 +52,29 @@ struct ListenerCheck {
     }
   }
 
+  /// The probed services that may have failed to start for want of a VIP. They may as well be stopped, so these are
+  /// notes and no warnings.
+  ///
+  /// - Parameter expectsProbe: Whether a group has no probe only because no service was found.
+  static func missingServices(_ settings: ClusterSettings, expectsProbe: Bool = false) -> [BindCheck.Problem] {
+    guard let binds = BindCheck() else { return [] }
+    let present = Set<IPAddress>(InterfaceAddress.all().map(\.address))
+    let groups: [GroupSettings] = settings.groups.filter { $0.priorities[settings.here] != nil }
+    return groups.compactMap { (group: GroupSettings) -> BindCheck.Problem? in
+      let found: BindCheck.Problem? =
+        expectsProbe && group.probes.isEmpty
+        ? binds.suspicion("no service was found to probe", in: group, present: present)
+        : binds.missingService(in: group, present: present, isMissing: { $0.kind.watchedProcesses?.isEmpty ?? true })
+      guard let found else { return nil }
+      return ("\(group.name): \(found.message)", found.suggestion)
+    }
+  }
+
+  /// The same as lines for standard error.
+  static func notes(_ settings: ClusterSettings, expectsProbe: Bool = false) -> [String] {
+    missingServices(settings, expectsProbe: expectsProbe).map { "note: \($0.message): \($0.suggestion)" }
+  }
+
   /// The listening sockets of the service that a probe asks on this host.
   func sockets(of probe: ProbeSpecification.Kind) -> [Socket] {
     // Patroni's port is not the database's.
@@ -73,16 +96,7 @@ struct ListenerCheck {
 
   /// The listening sockets of the processes that these probes watch.
   func sockets(ofProcessesIn probes: [ProbeSpecification.Kind]) -> [Socket] {
-    probes.flatMap { (probe: ProbeSpecification.Kind) -> [Socket] in
-      guard case .watch(.process(let watch)) = probe else { return [] }
-      switch watch.source {
-      case .name(let name, _), .pidFile(_, let name?): return sockets(ofPrograms: [name])
-      case .pidFile(let path, nil):
-        let text = String(decoding: (try? FileContent(path: path, limit: 4096))?.bytes ?? [], as: UTF8.self)
-        let process: RunningProcess? = Int32(text.prefix { $0.isNumber }).flatMap(RunningProcess.with(id:))
-        return process.map { sockets(of: [$0]) } ?? []
-      }
-    }
+    sockets(of: probes.flatMap { $0.watchedProcesses ?? [] })
   }
 
   private func sockets(ofPrograms names: Set<String>) -> [Socket] {
@@ -115,9 +129,17 @@ struct ListenerCheck {
 extension ProbeSpecification.Kind {
   /// The port that the probe connects to or watches, on any host.
   var clientPort: ClientPort? {
-    switch self {
-    case .watch(.listener(let watch)): ClientPort(number: watch.port, transport: watch.transport == .tcp ? .tcp : .udp)
-    default: endpoint.map { ClientPort(number: $0.port, transport: traits.usesUDP ? .udp : .tcp) }
+    probedSocket.map { ClientPort(number: $0.port, transport: $0.transport == .tcp ? .tcp : .udp) }
+  }
+
+  /// The running processes that the probe watches; nil for other kinds of probe.
+  var watchedProcesses: [RunningProcess]? {
+    guard case .watch(.process(let watch)) = self else { return nil }
+    switch watch.source {
+    case .name(let name, _), .pidFile(_, let name?): return RunningProcess.all().filter { $0.name == name }
+    case .pidFile(let path, nil):
+      let text = String(decoding: (try? FileContent(path: path, limit: 4096))?.bytes ?? [], as: UTF8.self)
+      return Int32(text.prefix { $0.isNumber }).flatMap(RunningProcess.with(id:)).map { [$0] } ?? []
     }
   }
 }

@@ -41,6 +41,7 @@ struct Check: ParsableCommand {
       let verdict = "\(file) is valid\(count == 0 ? "" : ", with " + counted(count, "warning"))."
       Terminal.write(([verdict] + FailoverSummary(report).lines).joined(separator: "\n") + "\n\n")
       Terminal.complain(configuration.warnings.map(\.description))
+      if node == nil { Terminal.complain(ListenerCheck.notes(configuration.settings)) }
       Terminal.write(report.lines.joined(separator: "\n") + "\n")
       guard strict, !configuration.warnings.isEmpty else { return }
       Terminal.complain("\(counted(configuration.warnings.count, "warning")), which --strict treats as errors")

@@ -65,6 +65,11 @@ struct Diagnose: ParsableCommand {
       for problem in UDPReplyCheck(own.settings).problems() + listeners.problems() + blocked {
         diagnosis.add(.warning, problem.message, problem.suggestion)
       }
+      // The daemon may have said the same.
+      for note in ListenerCheck.missingServices(own.settings)
+      where !diagnosis.items.contains(where: { $0.text.hasPrefix(note.message) }) {
+        diagnosis.add(.notice, note.message, note.suggestion)
+      }
       if let status {
         diagnosis.tryPaths(status, port: own.settings.port)
         diagnosis.takeLateness(

@@ -111,7 +111,9 @@ struct Init: ParsableCommand {
   /// What `baton check` would warn of on this host.
   private func warn() {
     guard let configuration = try? Check.examine(output, node: nil, withoutKey: false) else { return }
-    if !configuration.warnings.isEmpty { Terminal.complain([""] + configuration.warnings.map(\.description)) }
+    let notes: [String] = ListenerCheck.notes(configuration.settings, expectsProbe: probe == nil)
+    let lines: [String] = configuration.warnings.map(\.description) + notes
+    if !lines.isEmpty { Terminal.complain([""] + lines) }
   }
 }
 
