@@ -1,4 +1,4 @@
-// The kernel's counters of received frames.
+// The kernel's counters of received frames. They show how busy a link is; `ReceptionCounter` tells whether it works.
 
 import System
 
@@ -9,15 +9,6 @@ package enum FrameCounters {
     guard let table = read("dev"), let all = received(on: interfaces, in: table) else { return nil }
     // A switch sends IPv6 multicasts of its own, also to a port that it has cut off.
     return interfaces.subtracting(["lo"]).reduce(all) { $0 &- multicasts(on: $1) }
-  }
-
-  /// The sum for all interfaces that may lead to other hosts. A port's frames count on its bridge or bond, and a bridge
-  /// of containers does not count unless it is among `interfaces`.
-  package static func receivedAnywhere(including interfaces: Set<String>) -> UInt64? {
-    guard let links = try? Link.all() else { return nil }
-    let containers = ContainerLinks(among: links, except: interfaces)
-    let outward: [Link] = links.filter { $0.master == nil && !($0.kind == "bridge" && containers.contains($0.index)) }
-    return received(on: interfaces.union(outward.map(\.name)))
   }
 
   private static func multicasts(on interface: String) -> UInt64 {

@@ -20,6 +20,11 @@ extension Node {
     turn.outbox.effects.append(.countFrames(interfaces: interfaces, andAnywhere: settingsIndex.hasMasterHook))
   }
 
+  /// Whether the next count of frames will be compared with the last, so that the host must go on counting.
+  package func countsFrames(at now: Instant) -> Bool {
+    sessions.contains { $0.traffic.awaitsFrames && isMissed($0, at: now) }
+  }
+
   private func isMissed(_ session: PeerSession, at now: Instant) -> Bool {
     guard case .alive(let heard) = session.liveness else { return true }
     return now - heard > settings.interval * 3 / 2 && sendsAsOften(session)

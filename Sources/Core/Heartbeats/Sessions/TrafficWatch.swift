@@ -37,6 +37,8 @@ package struct TrafficWatch: Hashable, Codable, Sendable {
 
   var isQuiet: Bool { near.quiet != nil && near.stirredAt == nil }
 
+  package var awaitsFrames: Bool { isAsked || isQuiet }
+
   /// Returns the time in which no frame came from any other host. It is open-ended while that lasts.
   func isolation(isSilent: Bool) -> ClosedRange<Instant>? {
     guard let quiet = anywhere.quiet, isSilent, isQuiet, anywhere.stirredAt == nil else { return anywhere.quiet }

@@ -15,6 +15,7 @@ final class HostEffects {
   let network: HostNetwork
   private let neighbours: Neighbours
   private let pinger: VIPPinger
+  let reception: ReceptionService
   private let routers: VirtualRouters
   let speaker: HostSpeaker
   let lease: HostLease
@@ -53,6 +54,7 @@ final class HostEffects {
     self.services = services
     neighbours = Neighbours(kernel, services.journal)
     pinger = VIPPinger(kernel, services.journal)
+    reception = ReceptionService(kernel)
     routers = VirtualRouters(kernel, services.journal)
     speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
@@ -97,7 +99,7 @@ final class HostEffects {
     case .answerTransitProbes(let addresses, let delay): drains.answerTransitProbes(for: addresses, after: delay)
     case .forward(let group, let operation, let forwarding):
       drains.forward(forwarding, (group, operation), ports: pinger.ports, for: driver)
-    case .countFrames(let interfaces, let anywhere): countFrames(on: interfaces, andAnywhere: anywhere, for: driver)
+    case .countFrames(let interfaces, let anywhere): reception.count(on: interfaces, andAnywhere: anywhere, for: driver)
     case .askLinks(let questions): network.linkChecks.ask(questions, neighbours.conflicts, for: driver)
     case .stopForwarding(let group): drains.forwarder.stop(group)
     case .holdClients(let addresses, let time): holds.hold(addresses, for: time)
@@ -148,12 +150,6 @@ final class HostEffects {
   private func findClients(on vips: [VirtualAddress], of group: WireID, _ operation: UInt64, for driver: NodeDriver) {
     connections.findClients(on: Set(vips.map(\.address))) { [bound = driver.bound] found in
       bound.execute { $0.handle(.clientsFound(group: group, operation: operation, found)) }
-    }
-  }
-
-  private func countFrames(on interfaces: Set<String>, andAnywhere: Bool, for driver: NodeDriver) {
-    kernel.countFrames(on: interfaces, andAnywhere: andAnywhere) { [bound = driver.bound] count, all in
-      bound.execute { $0.handle(.framesCounted(count, anywhere: all)) }
     }
   }
 

@@ -93,7 +93,10 @@ final class NodeEffects: EffectHandler {
     return nil
   }
 
-  func didDecide(_ driver: NodeDriver) { host?.healthPorts.follow(driver) }
+  func didDecide(_ driver: NodeDriver) {
+    host?.healthPorts.follow(driver)
+    host?.reception.follow(driver)
+  }
 
   func readPending(into driver: NodeDriver) {
     transport.readPending(into: driver)

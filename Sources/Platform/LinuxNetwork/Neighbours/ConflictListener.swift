@@ -158,7 +158,7 @@ struct ConflictFilter {
     program.append(sock_filter(code: Self.end, jt: 0, jf: 0, k: 0))
   }
 
-  private mutating func pass(wordAt offset: UInt32, _ wanted: [UInt32]) {
+  mutating func pass(wordAt offset: UInt32, _ wanted: [UInt32]) {
     let values = Set(wanted).sorted()
     program.append(sock_filter(code: Self.word, jt: 0, jf: 0, k: offset))
     if let first = values.first, let last = values.last, values.count > Self.most {

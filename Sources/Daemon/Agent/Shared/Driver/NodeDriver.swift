@@ -101,6 +101,7 @@ final class NodeDriver: HeartbeatReceiver {
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
   func localName(of group: WireID, on peer: WireID) -> String? { ask { $0.localName(of: group, on: peer) } }
   func isUnreached(in group: String) -> Bool { ask { $0.isUnreached(in: group) } }
+  var countsFrames: Bool { ask { $0.countsFrames(at: clock()) } }
   /// Whether this node holds the group's VIPs.
   func holds(_ group: WireID) -> Bool { node.ask(group) { $0.isHolding } ?? false }
   /// Whether a group is an anycast group that clients reach on another node.

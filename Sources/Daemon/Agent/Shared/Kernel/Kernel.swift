@@ -29,7 +29,7 @@ final class Kernel: Sendable {
 
   private let services = Mutex(KnownServices())
   private let counting: ServiceCounting
-  /// The thread that reads IPVS and interface counters, started on first use.
+  /// The thread that reads the counters of IPVS and of received frames, started on first use.
   private let reader = NIOThreadPool(numberOfThreads: 1)
 
   private struct KnownServices: Sendable {
@@ -321,20 +321,10 @@ final class Kernel: Sendable {
     }
   }
 
-  /// Counts the frames that some interfaces have received, without holding up a takeover. The completion gets nil if
-  /// the kernel does not say, on a thread that may block.
-  func countFrames(
-    on interfaces: Set<String>,
-    andAnywhere: Bool,
-    _ completion: @escaping @Sendable (UInt64?, _ anywhere: UInt64?) -> Void
-  ) {
+  /// Runs `work` in order on a thread that may block, without holding up a takeover.
+  func read(_ work: @escaping @Sendable () -> Void) {
     reader.start()
-    reader.submit { _ in
-      completion(
-        FrameCounters.received(on: interfaces),
-        andAnywhere ? FrameCounters.receivedAnywhere(including: interfaces) : nil
-      )
-    }
+    reader.submit { _ in work() }
   }
 
   // MARK: On the calling thread
