@@ -85,7 +85,7 @@ extension KernelTests {
         "link set h0 master br0", "link set br0 up",
       ])
       try waitUntil("br0 is up") { try pair.host.command("ip -o link show br0").contains("state UP") }
-      #expect(try growth(by: [Self.arp, Self.frame(to: Self.own, [0x08, 0x00])], on: "br0", expected: 2) == 2)
+      #expect(try growth(by: [Self.arp, Self.frame(to: Self.own, [0x88, 0xb5])], on: "br0", expected: 2) == 2)
     }
 
     @Test func `a pause in counting does not pass for silence`() throws {

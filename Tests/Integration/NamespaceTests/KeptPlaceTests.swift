@@ -45,6 +45,25 @@ struct KeptPlaceTests {
     }
   }
 
+  @Test("A standby's lost link lengthens no timeout, and leaves no socket that counts frames")
+  func standbyOffline() throws {
+    try Cluster.settled { pair in
+      try outgrowStart(pair)
+      try pair.ip(pair.beta.namespace, "link", "set", "eth0", "down")
+      func countsFrames() -> Bool {
+        let sockets = try? Tool.run(["ip", "netns", "exec", pair.beta.namespace, "cat", "/proc/net/packet"])
+        return sockets?.contains(" 0003 ") == true
+      }
+      try pair.wait(for: "beta to count frames") { countsFrames() }
+      try pair.wait(for: "beta to be missed") { pair.peer(of: pair.alpha)?.state == .dead }
+      try pair.ip(pair.beta.namespace, "link", "set", "eth0", "up")
+      try pair.waitUntilSettled(master: pair.alpha)
+      try pair.exchange(3)
+      for host in pair.hosts { #expect(try #require(pair.status(of: host)).timeout.causeKind != .silence) }
+      #expect(!countsFrames())
+    }
+  }
+
   @Test("A standby that stalls more often than the master's timeout still takes over")
   func busyStandby() throws {
     try Cluster.settled { pair in

@@ -20,7 +20,7 @@ struct WireTableTests {
   @Test func `heartbeat flags`() throws {
     let flags: [(String, Heartbeat.Flags)] = [
       ("leaving", .leaving), ("maintenance", .maintenance), ("hearsReceiver", .hearsReceiver), ("obituary", .obituary),
-      ("asks", .asks), ("withholds", .withholds),
+      ("asks", .asks), ("withholds", .withholds), ("wasOffline", .wasOffline),
     ]
     let documented = try DocumentTable.named("flags").rows("Value", "Name").map { $0.map(plain) }
     expectSame(documented, flags.map { ["\($1.rawValue)", $0] })

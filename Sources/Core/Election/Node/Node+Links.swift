@@ -9,6 +9,7 @@ extension Node {
   mutating func setLink(_ interface: String, isUp: Bool, _ turn: inout Turn) {
     guard isUp != links.hasCarrier(interface) else { return }
     turn.outbox.journal(.linkChanged(interface: interface, isUp: isUp))
+    if !isUp { noteLinkLoss(at: turn.now) }
     if let watch = watches.index(of: interface) {
       watches.all[watch].setCarrier(isUp, at: turn.now)
       if isUp { watches.unproven.insert(interface) }
@@ -26,6 +27,7 @@ extension Node {
 
   /// Records whether this host has a usable node address, and on which interfaces its node addresses are.
   mutating func setReach(_ isThere: Bool, through interfaces: Set<String>, _ turn: inout Turn) {
+    if !isThere { noteLinkLoss(at: turn.now) }
     let grace: Duration? = sessions.contains(where: \.isAlive) ? max(settings.interval, Self.renumberingTime) : nil
     links.setReach(isThere, through: interfaces, grace: grace, leaseEnds: lease.runningEnd ?? turn.now, at: turn.now)
     updateAll(&turn)

@@ -43,8 +43,17 @@ extension Node {
     let wasDead: Bool
   }
 
+  mutating func noteLinkLoss(at now: Instant) {
+    let isMaster: Bool = groups.contains(where: \.isMaster)
+    for index in sessions.indices {
+      sessions[index].linkLoss = LinkLoss(at: now, wasMaster: isMaster || sessions[index].linkLoss?.wasMaster == true)
+    }
+  }
+
   /// Records the stall that a peer's newest heartbeat shows, if a longer timeout on this node would help against it.
   mutating func noteContact(_ heartbeat: Heartbeat, from index: Int, after gap: Gap, at now: Instant) {
+    let loss: LinkLoss? = sessions[index].linkLoss
+    if let loss, let echoed = sessions[index].echoed, echoed > loss.time { sessions[index].linkLoss = nil }
     // This host's own stall is measured directly, and would otherwise be blamed on the network.
     guard !health.hasBacklog(at: now), health.standstill == nil, heartbeat.receiverBootID == bootID else {
       return sessions[index].contact.reset()
@@ -53,6 +62,10 @@ extension Node {
       noteStall(of: delay, with: index, at: now)
     }
     guard !sessions[index].isOnDemand else { return }
+    // A node without a link takes no group from this one, so only its vote can matter.
+    if loss?.wasMaster == false || heartbeat.flags.contains(.wasOffline) && !neededVote(of: index, in: gap, at: now) {
+      return sessions[index].contact.reset()
+    }
     let interval: Duration = settings.interval
     let evidence: ContactWatch.Evidence = sessions[index].contact.note(heartbeat, lost: gap.lost, interval: interval)
     if let unheard = evidence.unheard { noteStall(of: unheard - interval, with: index, at: now) }
@@ -62,9 +75,13 @@ extension Node {
       return
     }
     // A peer that sent nothing has stalled by itself, which matters here only if its vote does.
-    let hasCostMajority: Bool = quorumState.lostAt.map { $0 > gap.start } ?? false
-    guard evidence.sentInVain * 2 > silence || hasCostMajority || lacksMajority(without: index, at: now) else { return }
+    guard evidence.sentInVain * 2 > silence || neededVote(of: index, in: gap, at: now) else { return }
     noteStall(of: silence - interval, with: index, at: now)
+  }
+
+  private func neededVote(of index: Int, in gap: Gap, at now: Instant) -> Bool {
+    let hasCostMajority: Bool = quorumState.lostAt.map { $0 > gap.start } ?? false
+    return hasCostMajority || lacksMajority(without: index, at: now)
   }
 
   private mutating func noteStall(of length: Duration, with index: Int, at now: Instant) {

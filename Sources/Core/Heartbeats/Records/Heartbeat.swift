@@ -104,6 +104,8 @@ package struct Heartbeat: Hashable, Codable, Sendable {
     /// The sender withholds its vote for some group of which the receiver may be master, so this heartbeat does not
     /// renew the receiver's quorum lease.
     package static let withholds = Flags(rawValue: 32)
+    /// The sender has lost a carrier or its own addresses, and has had no echo from the receiver since.
+    package static let wasOffline = Flags(rawValue: 64)
     /// Sent by the sender's guardian: the agent is gone or has hung, and the host answers for nothing any more.
     package static let obituary = Flags(rawValue: 8)
   }

@@ -11,6 +11,7 @@ extension PeerSession {
     heartbeat.sentAt = now.nanoseconds
     heartbeat.loss = UInt8(paths[path].lossInward * 255)
     if isAlive { heartbeat.flags.insert(.hearsReceiver) }
+    if linkLoss != nil { heartbeat.flags.insert(.wasOffline) }
     if let heard = paths[path].lastHeard, paths[path].lastSentAt != 0 {
       heartbeat.echo = paths[path].lastSentAt
       heartbeat.echoAge = UInt32(clamping: (now - heard).nanoseconds / 1000)

@@ -80,6 +80,7 @@ package struct PeerSession: Hashable, Codable, Sendable {
   package private(set) var echoed: Instant?
   package var traffic = TrafficWatch()
   package var contact = ContactWatch()
+  package var linkLoss: LinkLoss?
   /// The peer's clock as seen from ours; nil before it was heard.
   private var clockLead: ClockLead?
 
