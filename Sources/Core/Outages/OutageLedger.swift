@@ -12,35 +12,8 @@ import Health
 
 /// Follows who serves each group, and finds the outages.
 package struct OutageLedger {
-  private enum Holder: Equatable {
-    case unknown, nobody
-    case here(since: Instant)
-    case node(String)
-    /// This node has let go on purpose.
-    case released(at: Instant)
-  }
-
-  /// The probe that keeps a master's outage going.
-  private enum Culprit {
-    case failingHere(name: String)
-    case failingForPeers(ProbeSpecification)
-  }
-
-  private struct Standing {
-    var holder: Holder = .unknown
-    var outage: (since: Instant, cause: OutageCause)?
-    var culprit: Culprit?
-    /// Whether this master has reported that the outage goes on.
-    var isAnnounced: Bool = false
-    /// Whether another master has served all along, so that this node's release is no outage.
-    var wasCutOff: Bool = false
-    /// Whether this node began an outage by letting go without a successor, and has seen no other master since.
-    var hasLapsed: Bool = false
-    /// The outage that the present master ended, if it was not heard when that began.
-    var witnessed: (since: Instant, until: Instant, cause: OutageCause)?
-
-    mutating func begin(at time: Instant, _ cause: OutageCause) { outage = outage ?? (time, cause) }
-  }
+  /// Whether clients still wait for a group's VIPs on a node that became master at the given time.
+  package typealias ArrivalTest = (_ group: String, _ master: String, _ since: Instant) -> Bool
 
   private let node: String
   private let started: Instant
@@ -49,6 +22,7 @@ package struct OutageLedger {
   private var heardSince: [String: Instant] = [:]
   private var symptoms: Symptoms
   private var uncertainties = Uncertainties()
+  private var arrivals = Arrivals()
   private var links: [LinkSilence] = []
   /// The first of the successes that have followed a failure. Clients are served from then on, whatever `rise` is.
   private var recoveries: [ProbeName: Instant] = [:]
@@ -144,22 +118,27 @@ package struct OutageLedger {
   /// - Parameters:
   ///   - isServedElsewhere: Whether a group is an anycast group that another node serves now.
   ///   - isUnreached: Whether this master has received nothing since before its takeover.
+  ///   - isArriving: Whether a new master has yet to add or announce its VIPs.
   ///   - health: What the probes of a group say now.
   package mutating func note(
     _ event: Event,
     at now: Instant,
     isServedElsewhere: (String) -> Bool = { _ in false },
     isUnreached: (String) -> Bool = { _ in false },
+    isArriving: ArrivalTest = { _, _, _ in false },
     health local: (String) -> GroupHealth?
   ) {
     // A service that fails here is no outage then.
     func health(_ group: String) -> GroupHealth? { isServedElsewhere(group) ? nil : local(group) }
+    if case .group(let group, .transition) = event, arrivals.master(of: group) == node { file(arrivals.end(group)) }
     switch event {
     case .group(let group, .transition(from: .master, _, _, _)) where isServedElsewhere(group):
       found += uncertainties.note(nil, of: group, at: now)
       end(group, at: now)
       standings[group] = Standing(holder: .nobody)
     case .group(let group, .transition(_, to: .master, let term, let reason)):
+      let giver: String? = if case .handedOverBy(let peer, _, _) = reason { peer } else { nil }
+      file(arrivals.note(node, of: group, from: giver, at: now, isArriving: isArriving(group, node, now)))
       if isUnreached(group) { doubted[group] = [] }
       take(group, term: term, because: reason, at: now)
       review(group, health, at: now)
@@ -175,6 +154,8 @@ package struct OutageLedger {
         review(group, health, at: now)
       }
     case .group(let group, .masterSeen(let master, _)):
+      let waits: Bool = standings[group]?.outage != nil && isArriving(group, master, now)
+      file(arrivals.note(master, of: group, from: nil, at: now, isArriving: waits))
       if case .released(let time)? = standings[group]?.holder, let since = heardSince[master], since <= time {
         end(group, at: now)
       }
@@ -185,10 +166,12 @@ package struct OutageLedger {
       standings[group] = standing
     case .group(let group, .rideThrough(_, .cutOff)):
       doubted[group] = nil
+      _ = arrivals.end(group)
       standings[group]?.outage = nil
       standings[group]?.wasCutOff = true
     case .group(let group, .rivalSeen) where standings[group]?.hasLapsed == true:
       // A stand-in served while this node received nothing, and reports the outage that clients saw.
+      file(arrivals.end(group))
       doubted[group]?.removeAll()
     case .group(let group, .heartbeatsBlocked(let master)): standings[group] = Standing(holder: .node(master))
     case .group(let group, .unknownHolder(let mac)): standings[group] = Standing(holder: .node(mac.description))
@@ -202,13 +185,25 @@ package struct OutageLedger {
       lose(peer, at: now, OutageCause(.software, "the agent on \(peer) restarted"))
       heardSince[peer] = now
     case .peerDead(let peer, let silence, _): lose(peer, at: now - silence, .silence(of: peer))
-    case .peerLeft(let peer): lose(peer, at: now, OutageCause(.people, isPlanned: true, "\(peer) shut down"))
+    case .peerLeft(let peer): lose(peer, at: now, .shutdown(of: peer))
     case .peerObituary(let peer):
       let text: String = "the guardian on \(peer) reports that its agent died or hung, and has released its VIPs"
       lose(peer, at: now, OutageCause(.software, text))
     default: break
     }
   }
+
+  package var hasArrivals: Bool { !arrivals.isEmpty }
+
+  /// Ends the outages of the groups whose VIPs have arrived. Call it after each input while `hasArrivals`.
+  ///
+  /// - Parameter lease: A longer time between two calls is a stall, in which the VIPs may have arrived unseen.
+  package mutating func followArrivals(at now: Instant, lease: Duration, _ isArriving: ArrivalTest) {
+    file(arrivals.follow(at: now, lease: lease, isArriving))
+  }
+
+  /// Reports the outages that are held back, because this agent stops. The successor reports their rest.
+  package mutating func endArrivals() { file(arrivals.endAll()) }
 
   package var hasDoubts: Bool { !doubted.isEmpty }
 
@@ -355,11 +350,24 @@ package struct OutageLedger {
     standings[group]?.outage = nil
     standings[group]?.isAnnounced = false
     let measured = MeasuredOutage(groups: [group], from: outage.since, until: until, cause: outage.cause)
-    if doubted[group] != nil, outage.since < held { doubted[group]?.append(measured) } else { found.append(measured) }
+    file(arrivals.hold(measured, of: group))
+  }
+
+  private mutating func file(_ outages: [MeasuredOutage]) {
+    for outage in outages {
+      if let group = outage.groups.first, doubted[group] != nil, case .here(let held)? = standings[group]?.holder,
+        outage.from < held
+      {
+        doubted[group]?.append(outage)
+      } else {
+        found.append(outage)
+      }
+    }
   }
 
   private mutating func lose(_ peer: String, at time: Instant, _ cause: OutageCause) {
     heardSince[peer] = nil
+    file(arrivals.lose(peer, at: time, hasLeft: cause.isPlanned))
     for index in standings.values.indices where standings.values[index].holder == .node(peer) {
       standings.values[index].begin(at: time, cause)
       standings.values[index].holder = .nobody

@@ -72,6 +72,14 @@ extension ByteWriter {
       if let role = record.role { writer.writeBlock(BlockType.role.rawValue) { $0.write(role) } }
       writer.writeHealth(of: record, empty: empty)
       writer.writeIncumbency(of: record, empty: empty)
+      writer.writeProgress(of: record, empty: empty)
+    }
+  }
+
+  private mutating func writeProgress(of record: GroupRecord, empty: UInt128) {
+    writeEmptyBlock(.arriving, ifIn: empty)
+    if record.removalMicroseconds > 0 {
+      writeBlock(BlockType.removal.rawValue) { $0.write(record.removalMicroseconds) }
     }
   }
 
@@ -221,6 +229,9 @@ extension ByteReader {
     case .digest:
       guard let digest = read(UInt64.self) else { return false }
       record.addressDigest = digest
+    case .removal:
+      guard let time = read(UInt32.self) else { return false }
+      record.removalMicroseconds = time
     case .unrouted: return readUnrouted(into: &record)
     case .sessions: return readSessions(into: &record)
     case .manualLists: return readHandoverOnly(into: &record)

@@ -43,11 +43,16 @@ struct ArrivalsTests {
     #expect(arrivals.failovers.count == 1 && arrivals.failovers.sum == .milliseconds(200))
   }
 
-  @Test func `a handover lasts from the release to the first announcement`() {
+  @Test func `a handover lasts from the first removal to the first announcement`() {
     var arrivals = FailoverLatency()
-    arrivals.note(becoming(.master, .handedOverBy(node: "beta", cause: .operator)), at: at(5), lastHeard: { _ in nil })
+    arrivals.note(
+      becoming(.master, .handedOverBy(node: "beta", cause: .operator)),
+      at: at(5),
+      lastHeard: { _ in nil },
+      removalTime: { _, _ in .milliseconds(3) }
+    )
     arrivals.noteAnnouncement(of: web, at: at(7))
-    #expect(arrivals.handovers.count == 1 && arrivals.handovers.sum == .milliseconds(2))
+    #expect(arrivals.handovers.count == 1 && arrivals.handovers.sum == .milliseconds(5))
   }
 
   @Test func `neither a first start nor a group that did not arrive counts`() {

@@ -121,6 +121,21 @@ struct SameOutagesTests {
     }
   }
 
+  @Test("The outage of a large group includes the removal and the addition of its VIPs")
+  func manyVIPs() throws {
+    var plan = DaemonPlan()
+    plan.virtualAddresses += (0..<1000).map { "10.78.\($0 / 250).\($0 % 250 + 1)/32" }
+    try Cluster.settled(plan) { pair in
+      let start: Timestamp = .now
+      _ = try pair.client(of: pair.alpha).handover(group: "web", to: "beta")
+      let outage: AvailabilityReport.Outage = try outages(1, of: pair, since: start)[0]
+      let stats: StatsReport = try pair.client(of: pair.beta).stats()
+      #expect(stats.handovers.seconds > stats.additions.seconds)
+      // Only the delivery of two heartbeats lies between the two measurements.
+      #expect(outage.seconds > stats.additions.seconds && outage.seconds > stats.handovers.seconds * 0.8)
+    }
+  }
+
   @Test("Handovers in quick succession are all there")
   func burst() throws {
     try Cluster.settled { pair in

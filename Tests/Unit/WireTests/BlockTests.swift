@@ -336,6 +336,14 @@ func `doubts about a service share one block`(flags: UInt8) throws {
   #expect(record.encodedSize == bytes.count)
 }
 
+@Test func `the progress of a move has the documented bytes`() throws {
+  var record = plainRecord()
+  (record.isArriving, record.removalMicroseconds) = (true, 258)
+  let bytes: [UInt8] = block(1, plain + block(85, []) + block(86, [0, 0, 1, 2]))
+  #expect(try blocks(of: [record]) == bytes && read(bytes) == [record])
+  #expect(record.encodedSize == bytes.count)
+}
+
 @Test func `a master reports its reception and that its hooks changed nothing`() throws {
   var record = plainRecord()
   record.reception = Reception(hadTraffic: false, isUnreached: true, isDeaf: true, announcements: 9)

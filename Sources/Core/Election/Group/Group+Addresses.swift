@@ -79,6 +79,7 @@ extension Group {
   /// Asks the kernel to add the VIPs that this host can serve, and returns the operation number.
   mutating func acquire(_ pass: inout Pass) -> UInt64 {
     let operation = pass.nextOperation()
+    addresses.removedSince = nil
     pass.emit(.addAddresses(group: id, operation: operation, servable))
     return operation
   }

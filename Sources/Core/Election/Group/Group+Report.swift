@@ -67,6 +67,7 @@ extension Group {
     if damping.isActive, let end = dampedFailback(context) {
       record.dampedSeconds = UInt16(clamping: (end - context.now + .milliseconds(999)).components.seconds)
     }
+    reportProgress(in: &record)
     if let node { address(&record, to: node, context) }
     return record
   }

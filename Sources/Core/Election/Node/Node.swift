@@ -215,6 +215,7 @@ package struct Node: Hashable, Codable, Sendable {
       if failure == nil { lengthenLease(&turn, using: &generator) }
       update(id, &turn) { $0.addressesChanged(operation: operation, failure: failure, &$1) }
       if removed.noteRemoval(of: id, operation: operation) { repeatSoon(at: turn.now) }
+    case .addressProgress(let id, let progress): update(id, &turn) { $0.note(progress, &$1) }
     case .hookFinished(let id, let operation, let refusal):
       update(id, &turn) { $0.hookFinished(operation: operation, refusal: refusal, &$1) }
     case .hookEnded(let id): update(id, &turn) { $0.hookEnded(&$1) }

@@ -101,6 +101,10 @@ package enum BlockType: UInt8, CaseIterable, Sendable {
   case replacement = 64
   /// The latest drain of a real server. In a heartbeat, as often as needed.
   case serverDrain = 80
+  /// The sender is master, and has yet to add or announce its VIPs.
+  case arriving = 85
+  /// How long the sender took to remove the VIPs that it releases.
+  case removal = 86
 
   /// Stands for the type in a set of types.
   package var bit: UInt128 { 1 << rawValue }

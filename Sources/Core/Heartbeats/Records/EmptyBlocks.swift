@@ -15,6 +15,7 @@ extension GroupRecord {
     visit(.full, \.isFull)
     visit(.noEvidence, \.lacksEvidence)
     visit(.fenced, \.isFenced)
+    visit(.arriving, \.isArriving)
   }
 
   /// The record's empty blocks, with one bit for each type's number. Setting the bit of any other type has no effect.

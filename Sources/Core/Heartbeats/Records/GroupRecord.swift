@@ -101,6 +101,10 @@ package struct GroupRecord: Hashable, Codable, Sendable {
   package var hooklessTerm: UInt64?
   /// Whether the sender's gate is closed, so that it is master only until its kernel has removed the VIPs.
   package var isFenced: Bool = false
+  /// Whether this master has yet to add or announce its VIPs. Only the measurement of outages uses it.
+  package var isArriving: Bool = false
+  /// With a release, how long the sender took from the removal of its first VIP. Only a metric uses it.
+  package var removalMicroseconds: UInt32 = 0
   /// The number of the round in which a master asks its backups to rerun their probes, before a probe moves the group.
   package var recheck: UInt32?
   /// The number of the receiver's `recheck` round in which the sender has rerun its probes and they have passed.

@@ -81,6 +81,7 @@ extension GroupRecord {
     if excusesStall || awaitsHook { size += Self.blockSize + 1 }
     if keeping != nil { size += Self.blockSize + 9 }
     if dampedSeconds > 0 { size += Self.blockSize + 2 }
+    if removalMicroseconds > 0 { size += Self.blockSize + 4 }
     if role != nil { size += Self.blockSize + RoleRecord.size }
     if let handoverOnly { size += Self.blockSize + handoverOnly.encodedSize }
     return size

@@ -5,7 +5,7 @@ import Control
 import Election
 import Journal
 
-/// Measures from the last sign of a group's former master to the first announcement by this node.
+/// Measures from the last sign of a group's former master until this node has announced each VIP once.
 struct FailoverLatency: Sendable {
   private struct Arrival {
     let since: Instant
@@ -23,8 +23,15 @@ struct FailoverLatency: Sendable {
 
   /// Starts, confirms or cancels a group's measurement according to an event.
   ///
-  /// - Parameter lastHeard: Returns when the named peer's agent was last heard.
-  mutating func note(_ event: Event, at now: Instant, lastHeard: (String) -> Instant?) {
+  /// - Parameters:
+  ///   - lastHeard: Returns when the named peer's agent was last heard.
+  ///   - removalTime: Returns how long a peer took to remove the VIPs of a group that it has released.
+  mutating func note(
+    _ event: Event,
+    at now: Instant,
+    lastHeard: (String) -> Instant?,
+    removalTime: (_ group: String, _ peer: String) -> Duration = { _, _ in .zero }
+  ) {
     if case .group(let group, .rideThrough(_, let step)) = event { return note(step, of: WireID(name: group)) }
     guard case .group(let group, .transition(_, let state, _, let reason)) = event else { return }
     let id = WireID(name: group)
@@ -33,7 +40,7 @@ struct FailoverLatency: Sendable {
     switch reason {
     case .masterDead(let node, _, _), .masterDied(let node):
       underWay[id] = lastHeard(node).map { Arrival(since: $0, isPlanned: false) }
-    case .handedOverBy: underWay[id] = Arrival(since: now, isPlanned: true)
+    case .handedOverBy(let node, _, _): underWay[id] = Arrival(since: now - removalTime(group, node), isPlanned: true)
     default: break
     }
   }
@@ -46,7 +53,7 @@ struct FailoverLatency: Sendable {
     }
   }
 
-  /// Ends a group's measurement, because its VIPs are being announced.
+  /// Ends a group's measurement, because its VIPs have been announced.
   mutating func noteAnnouncement(of group: WireID, at now: Instant) {
     guard !underWay.isEmpty, let arrival = underWay.removeValue(forKey: group) else { return }
     let span: Duration = now - arrival.since

@@ -116,8 +116,7 @@ final class HostEffects {
       drains.end(addresses)
     case .refreshAddresses(let addresses): network.refresh(addresses, for: driver)
     case .announce(let group, let addresses, let isFirst):
-      latency.noteAnnouncement(of: group, at: BootClock.now)
-      neighbours.announce(addresses, of: group, isFirst: isFirst, for: driver)
+      announce(addresses, of: group, isFirst: isFirst, for: driver)
     case .announceRoutes(let group, let addresses, let term, let isPrepended):
       latency.noteAnnouncement(of: group, at: BootClock.now)
       speaker.announce(addresses, of: group, term: term, isPrepended: isPrepended, for: driver)
@@ -133,12 +132,23 @@ final class HostEffects {
         bound.execute { $0.handle(.hookFinished(group: group, operation: operation, refusal: refusal)) }
       }
     case .cancelHook(let group, let operation): services.hooks.cancel(group, operation)
-    case .journal(let event): latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard)
+    case .journal(let event):
+      latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard, removalTime: driver.removalTime)
     case .left:
       programs.stop()
       lease.leave(isClean: network.present.isEmpty)
     }
     return nil
+  }
+
+  private func announce(_ addresses: [VirtualAddress], of group: WireID, isFirst: Bool, for driver: NodeDriver) {
+    neighbours.announce(addresses, of: group, isFirst: isFirst, for: driver)
+    guard addresses.count > AnnouncementQueue.slotSize else {
+      return latency.noteAnnouncement(of: group, at: BootClock.now)
+    }
+    // The kernel's thread gets to this after the last of the frames.
+    let bound = NIOLoopBound(self, eventLoop: driver.eventLoop)
+    kernel.perform { bound.execute { $0.latency.noteAnnouncement(of: group, at: BootClock.now) } }
   }
 
   private func refuseClients(of addresses: [VirtualAddress], for time: Duration?, _ driver: NodeDriver) {

@@ -27,6 +27,7 @@ final class LocalNode {
     driver = NodeDriver(node, on: eventLoop, host: effects)
     self.effects = effects
     driver.hearOutages = effects.outages.hear
+    driver.didHandle = effects.outages.followArrivals
     driver.hearServerDrains = effects.serverDrains.hear
     driver.hearSessions = effects.outages.note(routed:for:)
   }

@@ -85,7 +85,7 @@ final class NodeEffects: EffectHandler {
       if removals.add(answer) { driver.bound.execute { [removals] in $0.handleTogether(removals.takeAll()) } }
     case .left:
       events.flush()
-      outages.publish(for: driver)
+      outages.finish(for: driver)
       _ = host?.carryOut(effect, for: driver)
       didLeave()
     default: return host?.carryOut(effect, for: driver)

@@ -77,6 +77,11 @@ final class OutageExchange {
   }
 
   func note(_ event: Event, for driver: NodeDriver) {
+    var time: Instant = BootClock.now
+    // A master reports its release only once the last VIP is gone.
+    if case .group(let group, .transition(.master, _, _, _)) = event {
+      time = driver.removedSince(WireID(name: group)) ?? time
+    }
     switch event {
     case .reconfigured: reconfigure(driver)
     case .group(_, .addressFault): noteLinks(for: driver)
@@ -91,12 +96,19 @@ final class OutageExchange {
     }
     ledger.note(
       event,
-      at: BootClock.now,
+      at: time,
       isServedElsewhere: { driver.isServedElsewhere(WireID(name: $0)) },
       isUnreached: driver.isUnreached,
+      isArriving: driver.isArriving,
       health: { driver.health(of: WireID(name: $0)) }
     )
     if !ledger.found.isEmpty || !ledger.unrouted.isEmpty || ledger.hasDoubts { setTimer(for: driver) }
+  }
+
+  func followArrivals(for driver: NodeDriver) {
+    guard ledger.hasArrivals else { return }
+    ledger.followArrivals(at: BootClock.now, lease: driver.lease, driver.isArriving)
+    if !ledger.found.isEmpty || ledger.hasDoubts { setTimer(for: driver) }
   }
 
   func note(routed families: Set<IPAddress.Family>, for driver: NodeDriver) {
@@ -145,8 +157,14 @@ final class OutageExchange {
     outboxes = outboxes.filter { outbox in driver.settings.nodes.contains { $0.name == outbox.key } }
   }
 
+  /// Publishes all that is known, because the agent stops.
+  func finish(for driver: NodeDriver) {
+    ledger.endArrivals()
+    publish(for: driver)
+  }
+
   /// Writes the newly measured outages to the journal, and queues them for all peers.
-  func publish(for driver: NodeDriver) {
+  private func publish(for driver: NodeDriver) {
     let settings: ClusterSettings = driver.settings
     let outages: [MeasuredOutage] = Self.published(ledger.found.filter(isCurrent))
     ledger.found = []
@@ -203,6 +221,7 @@ final class OutageExchange {
   /// Returns the heartbeat with as many of its receiver's queued outages as fit into a datagram that is safe on any
   /// path.
   func loaded(_ heartbeat: Heartbeat, to peer: Int, for driver: NodeDriver) -> Heartbeat {
+    if heartbeat.flags.contains(.leaving) { ledger.endArrivals() }
     // Finished outages are published without the usual delay, since a stopping agent has few heartbeats left.
     if ledger.found.last?.length != nil, driver.settings.groups.count <= 8 || heartbeat.flags.contains(.leaving) {
       publish(for: driver)

@@ -150,6 +150,10 @@ extension World {
     agent.runner = EffectRunner(effects)
     perform(host, incarnation)
     guard hosts[host].agent?.incarnation == incarnation else { return }
+    if agent.outages.hasArrivals {
+      agent.outages.followArrivals(at: time, lease: agent.node.leaseTiming.lease, agent.node.isArriving)
+      collectOutages(of: host)
+    }
     if agent.outages.hasDoubts {
       agent.outages.confirm(unless: agent.node.isUnreached)
       collectOutages(of: host)

@@ -27,7 +27,8 @@ extension World {
   private func measureOutages(after event: Event, _ host: Int) {
     guard let agent = hosts[host].agent else { return }
     let time: Instant = hosts[host].clock.time(at: now)
-    agent.outages.note(event, at: time, isUnreached: agent.node.isUnreached) { name in
+    agent.outages.note(event, at: time, isUnreached: agent.node.isUnreached, isArriving: agent.node.isArriving) {
+      name in
       agent.node.index(of: WireID(name: name)).map { agent.node.groups[$0].health }
     }
     collectOutages(of: host)

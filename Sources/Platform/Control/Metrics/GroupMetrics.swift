@@ -137,12 +137,12 @@ extension Metrics {
     Definition(
       "baton_failover_duration_seconds",
       .histogram,
-      "Time from the last heartbeat of a failed master to this node's first announcement of the VIPs."
+      "Time from the last heartbeat of a failed master until this node has announced each VIP."
     ) { [.init(spans: .init($0.failovers))] },
     Definition(
       "baton_handover_duration_seconds",
       .histogram,
-      "Time from receiving the previous master's release to this node's first announcement of the VIPs."
+      "Time from the previous master's removal of its first VIP until this node has announced each VIP."
     ) { [.init(spans: .init($0.handovers))] },
     Definition(
       "baton_address_change_duration_seconds",

@@ -13,9 +13,9 @@ package struct StatsReport: Codable, Hashable, Sendable {
   package var processorSeconds: Double
   /// How late the timers of the heartbeat loop fired.
   package var lateness: SpansReport
-  /// From the last word of a master that died to the first announcement of its addresses by this node.
+  /// From the last word of a master that died until this node has announced each VIP.
   package var failovers: SpansReport
-  /// From the release by another master, as heard here, to the first announcement by this node.
+  /// From the old master's removal of its first VIP until this node has announced each VIP.
   package var handovers: SpansReport
   /// How long the kernel took to add a group's addresses, its queue included.
   package var additions: SpansReport

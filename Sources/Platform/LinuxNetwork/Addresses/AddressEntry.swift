@@ -32,15 +32,22 @@ struct AddressEntry: Hashable {
 
   /// Deletes entries and restores the secondaries that the kernel deletes with them. Returns each entry's error, or
   /// nil.
-  static func delete(_ entries: [AddressEntry], over socket: inout NetlinkSocket) -> [Errno?] {
+  static func delete(_ entries: [AddressEntry], over socket: inout NetlinkSocket, afterFirst: () -> Void = {})
+    -> [Errno?]
+  {
     let dependents: [Listed] = dependents(of: entries, over: &socket)
     // A temporary /32 keeps each secondary address local during the deletion, so that it loses no packet and no route.
     let placeholders: [AddressEntry] = dependents.map { AddressEntry(place: $0.address.place, prefixLength: 32) }
     let refusals: [Errno?] = socket.perform(count: placeholders.count) { number throws(Errno) in
       try AddressRequest(placeholders[number]).add(lifetime: placeholderLifetime, isKnown: false)
     }
-    let outcomes: [Errno?] = socket.perform(count: entries.count) { number throws(Errno) in
-      try AddressRequest(entries[number]).delete()
+    var outcomes: [Errno?] = []
+    // The first entry goes alone, since it may wait for another program's lock while all addresses still answer.
+    for part in [entries.prefix(1), entries.dropFirst()] where !part.isEmpty {
+      outcomes += socket.perform(count: part.count) { number throws(Errno) in
+        try AddressRequest(part[part.startIndex + number]).delete()
+      }
+      if part.startIndex == 0 { afterFirst() }
     }
     // The kernel refuses addresses that are still present, which is harmless.
     _ = socket.perform(count: dependents.count) { number throws(Errno) in

@@ -54,6 +54,9 @@ package final class AddressTable: Sendable {
     }
   }
 
+  /// When the first address of the latest `remove` was gone; nil if this process held none of them.
+  package var removalBegan: Instant? { host.withLock { $0.removalBegan } }
+
   /// Sees to it that the clients of what is held can be answered, and that the host's own connections do not leave from a VIP, after
   /// the host's own addresses or links have changed.
   package func reviewRoutes() { host.withLock { $0.reviewRoutes() } }

@@ -22,6 +22,7 @@ struct HostAddresses: ~Copyable, Sendable {
   private(set) var routing = HostRouting()
   private var interfaces = HostInterfaces()
   private var services: HostServices
+  private(set) var removalBegan: Instant?
 
   init() throws(Errno) {
     let socket = try NetlinkSocket()
@@ -179,7 +180,9 @@ struct HostAddresses: ~Copyable, Sendable {
     let entries: [AddressEntry] = known.map { [prefixes] in
       prefixes.entry(addresses[$0].address, on: held[addresses[$0]] ?? 0)
     }
-    let answers: [Errno?] = AddressEntry.delete(entries, over: &socket)
+    var began: Instant?
+    let answers: [Errno?] = AddressEntry.delete(entries, over: &socket) { began = BootClock.now }
+    removalBegan = began
     for (number, answer) in zip(known, answers) {
       outcomes[number] = Self.failure(answer)
       if outcomes[number] == nil { forget(addresses[number]) }

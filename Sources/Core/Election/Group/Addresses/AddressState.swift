@@ -21,6 +21,9 @@ struct AddressState: Hashable, Codable, Sendable {
   var departing: [UInt64: [IPAddress]] = [:]
   /// The last master's VIPs that this backup's configuration lacks. The value is kept after that master falls silent.
   var missing: MissingAddresses?
+  /// The host's latest `AddressProgress`.
+  var removedSince: Instant?
+  var isAnnouncing: Bool = false
 
   /// Records which node serves the addresses under another name.
   mutating func setRivals(holder: String?, isContested: Bool) -> RuleResult {

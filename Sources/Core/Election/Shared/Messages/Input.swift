@@ -36,6 +36,7 @@ package enum Input: Hashable, Codable, Sendable {
   case linksAnswered([LinkAnswer])
   /// An effect that adds, removes or drains VIPs has finished.
   case addressesChanged(group: WireID, operation: UInt64, failure: String?)
+  case addressProgress(group: WireID, AddressProgress)
   /// The real MAC addresses of this host, by the `interface` of the VIPs, whenever they have changed or the
   /// configuration has.
   case hardwareAddresses([String: HardwareAddress])

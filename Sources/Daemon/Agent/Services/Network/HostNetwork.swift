@@ -60,7 +60,18 @@ final class HostNetwork {
     let addresses: [VirtualAddress]
     let isToBePresent: Bool
     let took: Duration
+    let removalBegan: Instant?
     let failure: String?
+
+    /// The announcements of a few VIPs leave before a peer hears of the addition.
+    var isSlowToAnnounce: Bool { isToBePresent && failure == nil && addresses.count > AnnouncementQueue.slotSize }
+
+    var inputs: [Input] {
+      let result: Input = .addressesChanged(group: group, operation: operation, failure: failure)
+      if isSlowToAnnounce { return [.addressProgress(group: group, .announcing(true)), result] }
+      guard failure == nil, let removalBegan, took > .milliseconds(1) else { return [result] }
+      return [.addressProgress(group: group, .removing(operation: operation, since: removalBegan)), result]
+    }
   }
 
   /// Adds or removes VIPs on this host. The result reaches the node as an input.
@@ -73,13 +84,14 @@ final class HostNetwork {
     let bound = NIOLoopBound((network: self, driver: driver), eventLoop: driver.eventLoop)
     let begun = BootClock.now
     if !isToBePresent { view.expectRemoval(of: addresses) }
-    kernel.change(addresses, present: isToBePresent, for: driver.addressLifetime.valid) { [answers] failure in
+    kernel.change(addresses, present: isToBePresent, for: driver.addressLifetime.valid) { [answers, kernel] failure in
       let answer = Answer(
         group: request.group,
         operation: request.operation,
         addresses: addresses,
         isToBePresent: isToBePresent,
         took: BootClock.now - begun,
+        removalBegan: isToBePresent ? nil : kernel.removalBegan,
         failure: failure
       )
       if answers.add(answer) { bound.execute { (network, driver) in network.handOver(answers.takeAll(), to: driver) } }
@@ -100,9 +112,13 @@ final class HostNetwork {
       driver.eventLoop.scheduleTask(in: .seconds(1)) { [kernel] in kernel.clearUp() }
     }
     report(view.bars, to: driver)
-    driver.handleTogether(
-      answers.map { .addressesChanged(group: $0.group, operation: $0.operation, failure: $0.failure) }
-    )
+    driver.handleTogether(answers.flatMap(\.inputs))
+    let announced: [Input] = answers.filter(\.isSlowToAnnounce).map {
+      .addressProgress(group: $0.group, .announcing(false))
+    }
+    guard !announced.isEmpty else { return }
+    // The kernel's thread gets to this after the announcements that the node has just asked for.
+    kernel.perform { [bound = driver.bound] in bound.execute { $0.handleTogether(announced) } }
   }
 
   /// Renews the kernel's valid lifetime of these VIPs.

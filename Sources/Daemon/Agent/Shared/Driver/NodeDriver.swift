@@ -50,6 +50,8 @@ final class NodeDriver: HeartbeatReceiver {
   private var generator = NotedRandomness()
   /// Records the node's inputs for replay; nil if there is no memory for a recording.
   var recorder: FlightRecorder?
+  /// Called after inputs, once their effects have been carried out.
+  var didHandle: ((NodeDriver) -> Void)?
   /// Called with each heartbeat that carries outage notices, after the node has handled it.
   var hearOutages: ((Heartbeat, NodeDriver) -> Void)?
   /// The same for drains of real servers.
@@ -101,6 +103,12 @@ final class NodeDriver: HeartbeatReceiver {
   var timeToHeartbeat: Duration { node.nextHeartbeat.map { max($0 - clock(), .zero) } ?? .zero }
   func localName(of group: WireID, on peer: WireID) -> String? { ask { $0.localName(of: group, on: peer) } }
   func isUnreached(in group: String) -> Bool { ask { $0.isUnreached(in: group) } }
+  func isArriving(_ group: String, on master: String, since: Instant) -> Bool {
+    ask { $0.isArriving(group, on: master, since: since) }
+  }
+  func removedSince(_ group: WireID) -> Instant? { node.ask(group) { $0.removedSince } ?? nil }
+  func removalTime(of group: String, on peer: String) -> Duration { ask { $0.removalTime(of: group, on: peer) } }
+  var lease: Duration { ask { $0.leaseTiming.lease } }
   var countsFrames: Bool { ask { $0.countsFrames(at: clock()) } }
   /// Whether this node holds the group's VIPs.
   func holds(_ group: WireID) -> Bool { node.ask(group) { $0.isHolding } ?? false }
@@ -175,6 +183,7 @@ final class NodeDriver: HeartbeatReceiver {
   }
 
   private func settle() {
+    didHandle?(self)
     setTimer()
     // The status of all groups is expensive, and usually no request waits for it.
     if requests.canSettle(isMoving: ask { $0.isMoving }, at: clock) { requests.settle(status) }

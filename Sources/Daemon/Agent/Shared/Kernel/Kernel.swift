@@ -125,6 +125,9 @@ final class Kernel: Sendable {
     )
   }
 
+  /// When the first address of a removal was gone. Ask in the completion of `change`.
+  var removalBegan: Instant? { table.removalBegan }
+
   /// Sets the addresses kept only for a drain. The completion gets any failure, on the kernel thread.
   func setDraining(_ all: Set<VirtualAddress>, completion: @escaping @Sendable (String?) -> Void) {
     perform { [table] in

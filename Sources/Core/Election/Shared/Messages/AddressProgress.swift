@@ -1,0 +1,12 @@
+// The kernel needs a noticeable time for thousands of VIPs, and clients wait meanwhile. The election only passes these
+// facts on to those who measure outages.
+
+import Base
+
+/// What the host reports of a change of addresses, besides its result.
+package enum AddressProgress: Hashable, Codable, Sendable {
+  /// The first VIP of a removal was gone at this time. This comes before the removal's result.
+  case removing(operation: UInt64, since: Instant)
+  /// Whether the first announcements of added VIPs have yet to leave. True comes before the addition's result.
+  case announcing(Bool)
+}
