@@ -86,6 +86,22 @@ package struct OutageLedger {
     }
   }
 
+  /// Takes the signs of trouble that neither probes nor links show, by group. Such time is uncertain.
+  package mutating func note(
+    signs new: [String: (since: Instant, cause: OutageCause)],
+    at now: Instant,
+    health: (String) -> GroupHealth?
+  ) {
+    let former: [String: Uncertainties.Sign] = exchange(&symptoms.others, with: new)
+    for group in Set(former.keys).union(new.keys).sorted() where former[group]?.cause != new[group]?.cause {
+      if case .here? = standings[group]?.holder {
+        review(group, health, at: now)
+      } else {
+        found += uncertainties.note(new[group], of: group, at: now)
+      }
+    }
+  }
+
   /// Takes the probes of a group that fail on all nodes together. The group needs a `review` afterwards.
   package mutating func note(shared probes: [String], of group: String, at now: Instant) {
     // A peer may just have been the first to see the recovery, so only the next failed attempt begins an outage.
@@ -140,6 +156,7 @@ package struct OutageLedger {
       let giver: String? = if case .handedOverBy(let peer, _, _) = reason { peer } else { nil }
       file(arrivals.note(node, of: group, from: giver, at: now, isArriving: isArriving(group, node, now)))
       if isUnreached(group) { doubted[group] = [] }
+      symptoms.others[group] = nil
       take(group, term: term, because: reason, at: now)
       review(group, health, at: now)
     case .group(let group, .transition(from: .master, _, _, let reason)): release(group, because: reason, at: now)
@@ -244,7 +261,7 @@ package struct OutageLedger {
     if case .here? = standings[group]?.holder { standings[group]?.outage != nil } else { false }
   }
 
-  /// Whether this node holds a group whose clients may not be served.
+  /// Whether this node has recorded that a group's clients may not be served.
   package func isUncertain(_ group: String) -> Bool { uncertainties.open[group] != nil }
 
   /// The outages of the groups held here that are not over.

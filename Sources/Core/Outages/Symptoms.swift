@@ -15,6 +15,8 @@ struct Symptoms {
   /// The probes that find the service full, by group.
   var full: [String: Set<String>] = [:]
   var silences: [String: LinkSilence] = [:]
+  /// Further signs, such as a VIP that a standby cannot reach, by group.
+  var others: [String: Uncertainties.Sign] = [:]
 
   /// Returns the health without the shared failures.
   func ownHealth(of group: String, _ health: GroupHealth) -> GroupHealth {
@@ -36,6 +38,7 @@ struct Symptoms {
 
   /// Returns why the clients may not be served.
   func uncertainty(of group: String, _ health: GroupHealth, at now: Instant) -> Uncertainties.Sign? {
+    if let sign = others[group] { return sign }
     if let link = silences[group], !link.isCertain {
       return (link.period.lowerBound, OutageCause(.environment, "\(node) gets no answers on \(link.interface)"))
     }

@@ -79,6 +79,7 @@ package struct HeartbeatCodec: Sendable {
     if let host = heartbeat.host { writer.write(host) }
     for notice in heartbeat.outages { writer.write(notice) }
     for note in heartbeat.serverDrains { writer.write(note) }
+    for note in heartbeat.reachNotes { writer.write(note) }
     for note in heartbeat.links { writer.write(note) }
     if let standing = heartbeat.standing {
       writer.writeBlock(BlockType.standing.rawValue) { $0.write(standing.rawValue) }
@@ -185,6 +186,9 @@ package struct HeartbeatCodec: Sendable {
       }
       if block.type == BlockType.serverDrain.rawValue, let note = block.value.readServerDrain() {
         heartbeat.serverDrains.append(note)
+      }
+      if block.type == BlockType.reach.rawValue, let note = block.value.readReachNote() {
+        heartbeat.reachNotes.append(note)
       }
       if block.type == BlockType.link.rawValue, let note = block.value.readLinkNote() { heartbeat.links.append(note) }
       if block.type == BlockType.standing.rawValue {

@@ -28,7 +28,7 @@ extension ByteReader {
     return LinkNote(LinkNote.Subject(group: WireID(rawValue: group), vip: vip), state, hosts: hosts)
   }
 
-  private mutating func readFamilyAndAddress() -> IPAddress? {
+  mutating func readFamilyAndAddress() -> IPAddress? {
     guard let family = read(UInt8.self).flatMap(IPAddress.Family.init(rawValue:)) else { return nil }
     return readAddress(family)
   }

@@ -11,6 +11,8 @@ package protocol NodeAccess: Sendable {
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void)
   /// Hands a group over; answers when that is done, or refused.
   func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void)
+  /// Has the standbys check the VIPs of one group, or of all; completes when a snapshot would show their findings.
+  func checkVIPs(of group: String?, pings: Bool, completion: @escaping @Sendable () -> Void)
   /// Ends the hold on failback that a manual handover of the group to this node has set, if there is one.
   func resumeFailback(of group: String)
   /// Switches maintenance; answers when every group has settled.

@@ -59,6 +59,7 @@ package final class RequestRouter: ControlHandler {
       journal.find(limit, after: since, matching: filter) { reply(.events($0)) }
     case .why(let group): report(on: group, reply) { [self] in reply(.why(explanation($0))) }
     case .stats: count(reply)
+    case .checkVIPs(let group, let pings): checkVIPs(of: group, pings: pings, reply)
     case .probes(let group):
       report(on: group, reply) { [probes] report in
         Self.histories(of: probes.value) { reply(.probes(ProbesReport(report, $0))) }
@@ -143,6 +144,15 @@ package final class RequestRouter: ControlHandler {
         answer(try status.report(snapshot, only: group), snapshot.missingRouting)
       } catch {
         reply(.failure(error))
+      }
+    }
+  }
+
+  /// Answers with the status once the standbys have checked the VIPs.
+  private func checkVIPs(of group: String?, pings: Bool, _ reply: @escaping @Sendable (Response) -> Void) {
+    ask(reply) { node in
+      node.checkVIPs(of: group, pings: pings) { [self] in
+        eventLoop.execute { [self] in report(on: group, reply) { reply(.status($0)) } }
       }
     }
   }

@@ -73,7 +73,7 @@ package final class Watchers: Sendable {
       state.value.watchers[number] = Watcher(scope: .status(group: group, withArguments: withArguments), send: send)
       status.look { [self] in show($0, to: state.value.watchers[number].map { [$0] } ?? []) }
     case .why, .stats, .handover, .maintenance, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
-      .resumeFailback:
+      .resumeFailback, .checkVIPs:
       break
     }
     return { [eventLoop, state] in eventLoop.execute { state.value.watchers[number] = nil } }

@@ -36,6 +36,7 @@ extension CountingNode {
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) { completion(nil) }
   func noteDrill(for span: Duration?) {}
   func resumeFailback(of group: String) {}
+  func checkVIPs(of group: String?, pings: Bool, completion: @escaping @Sendable () -> Void) { completion() }
 }
 
 /// Journal, status, watchers and router, connected as in the daemon.

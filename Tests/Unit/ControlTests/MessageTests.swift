@@ -33,6 +33,7 @@ struct RequestTests {
           + #""until":"2026-01-02T03:04:05.678Z","version":1}"#
       ),
       (.why(group: "a/b\n\"c\""), #"{"command":"why","group":"a/b\n\"c\"","version":1}"#),
+      (.checkVIPs(group: "web", pings: true), #"{"command":"check-vips","group":"web","ping":true,"version":1}"#),
       (.stats, #"{"command":"stats","version":1}"#),
       (.probes(group: nil), #"{"command":"probes","version":1}"#),
       (.services(group: "web"), #"{"command":"services","group":"web","version":1}"#),
@@ -66,7 +67,7 @@ struct RequestTests {
     #expect(failure.message == #"unknown command "reboot""#)
     #expect(
       failure.hint == "this batond knows: status, handover, maintenance, events, why, stats, probes, probe, record, "
-        + "services, drain, reload, drill-mark, resume-failback"
+        + "services, drain, reload, check-vips, drill-mark, resume-failback"
     )
   }
 

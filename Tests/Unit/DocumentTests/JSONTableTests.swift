@@ -54,7 +54,8 @@ struct JSONTableTests {
       ), .why(group: "web"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
       .drain(ServerDrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
-      .reload(check: true, all: true), .drillMark(DrillMark(groups: ["web"], seconds: 60)),
+      .reload(check: true, all: true), .checkVIPs(group: "web", pings: true),
+      .drillMark(DrillMark(groups: ["web"], seconds: 60)),
       .resumeFailback(group: "web"),
     ]
     #expect(commands.map(\.name) == Command.names)

@@ -68,6 +68,12 @@ struct OutageLedgerTests {
       note(.group("web", .transition(from: .master, to: .backup, term: 2, reason: reason)), at: time)
     }
 
+    mutating func sign(since start: Int64?, at time: Int64) {
+      var signs: [String: (since: Instant, cause: OutageCause)] = [:]
+      if let start { signs["web"] = (Instant(nanoseconds: start * 1_000_000), OutageCause(.environment, "no reply")) }
+      ledger.note(signs: signs, at: Instant(nanoseconds: time * 1_000_000)) { [health] _ in health }
+    }
+
     mutating func link(silent span: ClosedRange<Int64>?, isCertain: Bool = true, at time: Int64) {
       var links: [LinkSilence] = []
       if let span {
@@ -94,6 +100,24 @@ struct OutageLedgerTests {
     }
 
     mutating func seeBeta(at time: Int64) { note(.group("web", .masterSeen(node: "beta", term: 2)), at: time) }
+  }
+
+  @Test(arguments: [true, false])
+  func `an unreachable VIP is uncertain time, on the master or on a standby in its place`(isMaster: Bool) {
+    var stage = Stage()
+    if isMaster { stage.take(at: 0) }
+    stage.sign(since: 2_000, at: 9_000)
+    stage.sign(since: 2_050, at: 12_000)
+    stage.sign(since: nil, at: 15_000)
+    #expect(stage.found == [[2_000, -1], [2_000, 13_000]])
+    #expect(stage.ledger.found.map(\.isUncertain) == [true, true])
+  }
+
+  @Test func `a takeover ends the uncertain time of the former master`() {
+    var stage = Stage()
+    stage.sign(since: 2_000, at: 9_000)
+    stage.take(at: 10_000)
+    #expect(stage.found == [[2_000, -1], [2_000, 8_000]])
   }
 
   @Test func `a move for a silent link counts from the first unanswered question`() {

@@ -105,6 +105,8 @@ package enum BlockType: UInt8, CaseIterable, Sendable {
   case arriving = 85
   /// How long the sender took to remove the VIPs that it releases.
   case removal = 86
+  /// A message about the check of VIPs. In a heartbeat, as often as needed.
+  case reach = 91
 
   /// Stands for the type in a set of types.
   package var bit: UInt128 { 1 << rawValue }

@@ -46,6 +46,8 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var outages: [OutageNotice] = []
   /// Drains of real servers, which the daemon adds likewise.
   package var serverDrains: [ServerDrainNote] = []
+  /// Messages about the check of VIPs, which the daemon adds to heartbeats without groups.
+  package var reachNotes: [ReachNote] = []
   package var links: [LinkNote] = []
   package var standing: FileStanding?
   package var replacement: ReplacementNotice?

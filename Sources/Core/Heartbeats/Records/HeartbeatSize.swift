@@ -23,9 +23,9 @@ extension Heartbeat {
   /// The size of the encoded datagram in bytes.
   package var encodedSize: Int {
     let notes: Int = links.reduce(replacement?.encodedSize ?? 0) { $0 + $1.encodedSize }
-    let drains: Int = serverDrains.count * ServerDrainNote.encodedSize
+    let added: Int = reachNotes.reduce(serverDrains.count * ServerDrainNote.encodedSize) { $0 + $1.encodedSize }
     return groups.reduce(Self.emptySize + reservedSize) { $0 + $1.encodedSize }
-      + outages.reduce(notes) { $0 + $1.encodedSize } + drains
+      + outages.reduce(notes) { $0 + $1.encodedSize } + added
   }
 
   /// Splits records into parts that each fit into a heartbeat of `limit` bytes. There is always at least one part,

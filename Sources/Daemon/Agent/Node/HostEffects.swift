@@ -16,6 +16,7 @@ final class HostEffects {
   private let neighbours: Neighbours
   private let pinger: VIPPinger
   let reception: ReceptionService
+  let vipCheck: VIPCheck
   private let routers: VirtualRouters
   let speaker: HostSpeaker
   let lease: HostLease
@@ -55,6 +56,7 @@ final class HostEffects {
     neighbours = Neighbours(kernel, services.journal)
     pinger = VIPPinger(kernel, services.journal)
     reception = ReceptionService(kernel)
+    vipCheck = VIPCheck(kernel, pinger)
     routers = VirtualRouters(kernel, services.journal)
     speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
@@ -67,6 +69,7 @@ final class HostEffects {
     programs = HostPrograms(services.journal)
     parts = [
       programs, neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers, conntrack,
+      vipCheck,
     ]
   }
 

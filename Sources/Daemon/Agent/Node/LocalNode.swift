@@ -29,12 +29,14 @@ final class LocalNode {
     driver.hearOutages = effects.outages.hear
     driver.didHandle = effects.outages.followArrivals
     driver.hearServerDrains = effects.serverDrains.hear
+    driver.hearReachNotes = effects.reach.hear
     driver.hearSessions = effects.outages.note(routed:for:)
   }
 
   /// A handle by which other threads reach this node through its event loop.
   var bound: NIOLoopBound<LocalNode> { NIOLoopBound(self, eventLoop: driver.eventLoop) }
   var serverDrains: DrainExchange { effects.serverDrains }
+  fileprivate var reach: ReachExchange { effects.reach }
   /// Nil for a witness.
   fileprivate var host: HostEffects? { effects.host }
 
@@ -95,6 +97,7 @@ final class LocalNode {
       snapshot.refusedKeys[session.node] = key
     }
     snapshot.measurements.lateness = driver.lateness
+    reach.report(to: &snapshot, driver)
     guard let host else { return snapshot }
     for part in host.parts { part.report(to: &snapshot) }
     snapshot.present = host.network.present
@@ -210,6 +213,10 @@ struct NodeHandle: NodeAccess {
 
   func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void) {
     node.execute { $0.driver.handover(of: group, to: target, isForced: isForced, answer: answer) }
+  }
+
+  func checkVIPs(of group: String?, pings: Bool, completion: @escaping @Sendable () -> Void) {
+    node.execute { $0.reach.checkNow(group, pings: pings, for: $0.driver, completion) }
   }
 
   func resumeFailback(of group: String) {

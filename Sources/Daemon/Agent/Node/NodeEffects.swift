@@ -19,6 +19,7 @@ final class NodeEffects: EffectHandler {
   private(set) var sending = SendingFaults()
   let outages: OutageExchange
   let serverDrains: DrainExchange
+  let reach: ReachExchange
   private let services: Services
   private let didLeave: @Sendable () -> Void
   private let events: EventBatch
@@ -39,6 +40,7 @@ final class NodeEffects: EffectHandler {
     self.didLeave = didLeave
     outages = OutageExchange(node: node, services.journal)
     serverDrains = DrainExchange(adopt: services.balancing.adopt)
+    reach = ReachExchange(host?.vipCheck, outages)
     events = EventBatch { services.journal.note($0) }
   }
 
@@ -54,7 +56,7 @@ final class NodeEffects: EffectHandler {
     case .send(let heartbeat, let peer):
       // A challenge goes to a peer that is suspected to be dead, so it does not confirm the neighbour entry.
       let isConfirmed = heartbeat.challenge == 0 && driver.isTwoWay(with: peer)
-      let withDrains: Heartbeat = serverDrains.loaded(heartbeat, to: peer, for: driver)
+      let withDrains: Heartbeat = serverDrains.loaded(reach.loaded(heartbeat), to: peer, for: driver)
       let loaded: Heartbeat = outages.loaded(withDrains, to: peer, for: driver)
       let cause = transport.send(loaded, to: peer, among: driver.peers, isConfirmed: isConfirmed)
       noteSending(cause, on: PeerPath(peer: peer, path: Int(heartbeat.path)), for: driver)

@@ -61,6 +61,11 @@ final class OutageExchange {
     if !ledger.found.isEmpty { setTimer(for: driver) }
   }
 
+  func note(unanswered signs: [String: (since: Instant, cause: OutageCause)], for driver: NodeDriver) {
+    ledger.note(signs: signs, at: BootClock.now) { driver.health(of: WireID(name: $0)) }
+    if !ledger.found.isEmpty { setTimer(for: driver) }
+  }
+
   func noteExcusedProbes(of group: WireID, for driver: NodeDriver) {
     guard let name = driver.settings(of: group)?.name else { return }
     ledger.note(shared: driver.excusedProbes(of: group), of: name, at: BootClock.now)

@@ -55,6 +55,8 @@ extension Snapshot {
     report.unknownHolder = group.unknownHolder?.description
     report.obstacles = obstacles(of: group)
     report.warnings += report.links.filter { $0.state == .silent }.map { $0.silence(on: settings.node.name) }
+    report.unansweredVIP = unansweredVIPs[WireID(name: name)]
+    if let finding = report.unreachableVIP { report.warnings.append(finding.text) }
     report.healthPort = healthPorts[WireID(name: name)]
     if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }
     report.mode = group.settings.delivery.isAnycast ? .anycast : .failover

@@ -36,6 +36,8 @@ package struct Snapshot: Sendable {
   package var missingRouting: [RoutingEntry: Errno] = [:]
   /// The interfaces on which a peer answers ARP but no echo request, by the peer's name.
   package var unansweredEchoes: [String: [String]] = [:]
+  /// The standbys' findings about the masters' VIPs, by group.
+  package var unansweredVIPs: [WireID: UnansweredVIPReport] = [:]
   /// Warnings about the VRRP advertisements that each group has received recently.
   package var routerWarnings: [WireID: [String]] = [:]
   package var isRealtime = false

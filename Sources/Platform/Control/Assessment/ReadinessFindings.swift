@@ -4,6 +4,7 @@ extension GroupReport {
   /// - Parameter node: The reporting node.
   func readinessFindings(on node: String) -> [Finding] {
     var list: [Finding] = []
+    if let finding = unreachableVIP { list.add(.bad, finding.text, labels: [finding.master: "a VIP is unanswered"]) }
     for member in nodes where member.state == .master {
       let isPostponed = rideThrough?.hooksWait == true && !probes.contains(where: \.kind.asksService)
       if member.awaitsHook == true || isPostponed {

@@ -42,11 +42,18 @@ package struct UncertainPeriod: Codable, Hashable, Sendable {
 }
 
 extension AvailabilityReport {
+  /// The availability if no uncertain time was served, in percent; nil if all of the uptime is certain.
+  private var worstCase: Double? {
+    guard let seconds = uncertainSeconds, seconds > 0, servedSeconds > 0 else { return nil }
+    return max(servedSeconds - seconds, 0) / (servedSeconds + unservedSeconds) * 100
+  }
+
+  /// The percentage for people. It claims only the time that is certain, so "100 %" means that clients were served.
+  package var shareText: String? { worstCase.map { "at least \(percentText($0))" } ?? availability.map(percentText) }
+
   /// The qualification that follows the percentage; empty if all of the uptime is certain.
   package var reservation: String {
-    guard let seconds = uncertainSeconds, seconds > 0, servedSeconds > 0 else { return "" }
-    let worst: Double = max(servedSeconds - seconds, 0) / (servedSeconds + unservedSeconds) * 100
-    return
-      ", but it may have been down for another \(Duration.seconds(seconds).readable) (\(percentText(worst)) at worst)"
+    guard worstCase != nil, let seconds = uncertainSeconds else { return "" }
+    return ", not counting \(Duration.seconds(seconds).readable) in which it may have been down"
   }
 }

@@ -83,6 +83,16 @@ extension ControlClient {
     try ask(.status(group: group, watch: false)).statusReport()
   }
 
+  /// Fetches the status after the standbys have checked the VIPs, which takes seconds only if one is unanswered. Nil from
+  /// a daemon of 0.5.0, which checks nothing.
+  package func checkVIPs(of group: String? = nil, pings: Bool = false) throws(ControlError) -> StatusReport? {
+    var client: ControlClient = self
+    client.patience += .seconds(6)
+    let answer: Response = try client.ask(.checkVIPs(group: group, pings: pings))
+    if case .failure(let failure) = answer, failure.code == .unknownCommand { return nil }
+    return try answer.statusReport()
+  }
+
   /// Moves a group; returns when it has moved.
   package func handover(group: String, to node: String? = nil, force: Bool = false) throws(ControlError)
     -> HandoverReport

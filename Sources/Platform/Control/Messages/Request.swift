@@ -32,6 +32,8 @@ package enum Command: Hashable, Sendable {
   case drain(ServerDrainRequest)
   /// Read configuration and key again; with `check`, only say whether they are in force. `all` is for every cluster of a witness.
   case reload(check: Bool, all: Bool)
+  /// Have the standbys check now that the VIPs answer, and report the status. With `pings`, they also ping them.
+  case checkVIPs(group: String?, pings: Bool)
   /// Note in the journal that a drill begins or goes on; nil when it has ended.
   case drillMark(DrillMark?)
   /// Allow failback again after a manual handover to this node. The command itself moves nothing.
@@ -52,6 +54,7 @@ package enum Command: Hashable, Sendable {
     case .services: "services"
     case .drain: "drain"
     case .reload: "reload"
+    case .checkVIPs: "check-vips"
     case .drillMark: "drill-mark"
     case .resumeFailback: "resume-failback"
     }
@@ -60,14 +63,14 @@ package enum Command: Hashable, Sendable {
   /// All words that `command` may be.
   package static let names = [
     "status", "handover", "maintenance", "events", "why", "stats", "probes", "probe", "record", "services",
-    "drain", "reload", "drill-mark", "resume-failback",
+    "drain", "reload", "check-vips", "drill-mark", "resume-failback",
   ]
 
   /// Whether the command changes the cluster or runs something, and therefore needs root.
   package var isChange: Bool {
     switch self {
     case .handover, .maintenance, .probe, .record, .drain, .reload, .drillMark, .resumeFailback: true
-    case .status, .events, .why, .stats, .probes, .services: false
+    case .status, .events, .why, .stats, .probes, .services, .checkVIPs: false
     }
   }
 
@@ -86,7 +89,7 @@ package enum Command: Hashable, Sendable {
     case .status(_, let watch): watch
     case .events(_, _, let follow, _): follow
     case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
-      .resumeFailback:
+      .resumeFailback, .checkVIPs:
       false
     }
   }
@@ -169,6 +172,9 @@ package struct Request: Hashable, Sendable {
     case .reload(let check, let all):
       body.check = check ? true : nil
       body.all = all ? true : nil
+    case .checkVIPs(let group, let pings):
+      body.group = group
+      body.ping = pings ? true : nil
     case .drillMark(let mark):
       body.on = mark != nil
       body.groups = mark?.groups
@@ -208,6 +214,7 @@ package struct Request: Hashable, Sendable {
       case "probes": .probes(group: body.group)
       case "probe": .probe(name: try Self.require(body.probe, "probe"), group: body.group)
       case "record": .record
+      case "check-vips": .checkVIPs(group: body.group, pings: body.ping ?? false)
       case "drill-mark": .drillMark(try Self.checkMark(body))
       case "resume-failback": .resumeFailback(group: try Self.require(body.group, "group"))
       case "reload": .reload(check: body.check ?? false, all: body.all ?? false)
@@ -282,6 +289,7 @@ package struct Request: Hashable, Sendable {
     var follow: Bool?
     var check: Bool?
     var all: Bool?
+    var ping: Bool?
     var kind: String?
     var node: String?
     var from: Timestamp?

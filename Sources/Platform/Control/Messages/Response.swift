@@ -5,7 +5,7 @@
 import FoundationEssentials
 
 package enum Response: Hashable, Sendable {
-  /// To `status`; one line of many when watching.
+  /// To `status` and `check-vips`; one line of many when watching.
   case status(StatusReport)
   /// To `events`, `drill-mark` and `resume-failback`. When following, the first of many lines holds the past events.
   case events([EventRecord])

@@ -111,10 +111,14 @@ package struct GroupReport: Codable, Hashable, Sendable {
   package var failurePatterns: [FailurePatternReport] = []
   /// The VIP interfaces that the reporting node checks.
   package var links: [LinkReport] = []
+  /// Nil unless a standby has asked the master for a VIP in vain.
+  @Nullable package var unansweredVIP: UnansweredVIPReport? = nil
   /// Empty while a host is known to serve the group.
   package var obstacles: [ObstacleReport] = []
 
   package var isAnycast: Bool { mode == .anycast }
+  /// The finding that a VIP answers no ARP or neighbour discovery. An unanswered ping alone proves nothing.
+  package var unreachableVIP: UnansweredVIPReport? { unansweredVIP?.pingOnly == false ? unansweredVIP : nil }
   /// The nodes that say they serve it.
   package var servers: [String] { nodes.filter { $0.state == .master }.map(\.node) }
 

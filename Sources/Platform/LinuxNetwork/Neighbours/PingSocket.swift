@@ -26,6 +26,12 @@ package struct PingSocket: Sendable {
   /// The kernel takes some milliseconds for this.
   package func close() { Glibc.close(descriptor) }
 
+  /// Blocks until there is something to read, or the time is over.
+  package func wait(atMost span: Duration) {
+    var watched = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    _ = poll(&watched, 1, Int32(clamping: (max(span, .zero).nanoseconds + 999_999) / 1_000_000))
+  }
+
   /// Returns a bounded batch of replies, each with the index of its interface.
   package func read() -> [(reply: PingFrame.Reply, interface: Int32)] {
     var replies: [(reply: PingFrame.Reply, interface: Int32)] = []

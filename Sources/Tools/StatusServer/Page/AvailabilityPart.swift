@@ -27,10 +27,10 @@ struct AvailabilityPart {
   }
 
   var html: HTML {
-    guard let share = report.availability else { return "" }
+    guard let share = report.shareText else { return "" }
     let key: HTML = uncertain.isEmpty ? "" : "<span class=\"uncertain\">uncertain</span> "
     return """
-      <div class="share"><p><b>\(percentText(share))</b> available over \(span)\(report.reservation)\(budget)</p>\(strip)\
+      <div class="share"><p><b>\(share)</b> available over \(span)\(report.reservation)\(budget)</p>\(strip)\
       <p class="legend"><span class="served">served</span> <span class="unserved">outage</span> \(key)\
       <span class="handover">handover\(drilled.isEmpty ? "" : " or drill")</span> <span class="unknown">no data</span></p>\(outages)</div>
       """

@@ -12,9 +12,9 @@ struct Diagnose: ParsableCommand {
   static let configuration = CommandConfiguration(
     abstract: "Check for common problems, and predict what happens if a master fails now.",
     discussion: """
-      Queries the daemon, checks the configuration against this host, and tests the paths to unreachable nodes. Exits \
-      with 1 if a check fails, or if no node could take over from a master. --compare shows how another node's \
-      configuration differs:
+      Queries the daemon, checks the configuration against this host, has the standbys ask for the VIPs, and tests the \
+      paths to unreachable nodes. Exits with 1 if a check fails, or if no node could take over from a master. \
+      --compare shows how another node's configuration differs:
 
         ssh beta cat /etc/baton/baton.yaml > beta.yaml
         baton diagnose --compare beta.yaml
@@ -41,7 +41,9 @@ struct Diagnose: ParsableCommand {
     client.hidesOutput = bundle != nil
     var status: StatusReport?
     do throws(ControlError) {
-      let report = try client.status()
+      // The plain status comes first, since it gives up sooner on a daemon that hangs.
+      let plain: StatusReport = try client.status()
+      let report: StatusReport = try client.checkVIPs(pings: true) ?? plain
       diagnosis.take(report, outage: client.outage(of: report.groups, at: report.time))
       status = report
       if let refused = RefusedHeartbeats(since: report) {

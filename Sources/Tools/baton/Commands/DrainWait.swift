@@ -127,6 +127,17 @@ struct DrainWait {
     report.draining(on: node).map { $0.connections == nil } ?? false
   }
 
+  /// Has the standbys ask for the VIPs now, and throws if one cannot be reached.
+  func requireAnswers(_ daemon: DaemonOptions) throws {
+    let status: StatusReport? = try daemon.ask { (client) throws(ControlError) in try client.checkVIPs(of: group) }
+    for report in status?.groups ?? [] where report.member(node)?.priority ?? 0 > 0 {
+      guard let finding = report.unreachableVIP else { continue }
+      let hint: String = "clients may get no answer; repair that, or move \(report.name) to a node where the VIP works"
+      Terminal.complain("\(report.name): \(finding.text)", hint: hint)
+      throw Exit.failed
+    }
+  }
+
   /// Returns when the node is done, and throws if it will not be. Reports changes once a second at most.
   func wait(_ daemon: DaemonOptions, isQuiet: Bool) throws {
     var shown: (counts: [Int?], time: Timestamp)?
@@ -140,6 +151,7 @@ struct DrainWait {
       switch progress(in: status) {
       case .done:
         guard group != nil || SpareVote(node: node, status: status).isCurrent(within: waited) else { break }
+        try requireAnswers(daemon)
         guard !isQuiet else { return }
         let whole: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status() }
         return Terminal.write(conclusion(in: whole) + "\n")

@@ -25,7 +25,7 @@ struct Handover: ParsableCommand {
   )
   var node: String?
 
-  @Flag(help: "Return when the old master has drained its connections and any cloud provider has moved the VIPs.")
+  @Flag(help: "Return when the old master has drained its connections, and the VIPs have moved and answer.")
   var wait: Bool = false
 
   @Flag(
@@ -53,7 +53,10 @@ struct Handover: ParsableCommand {
         hint: "clients may get no answer; repair the service, or hand \(group) to another node"
       )
     }
-    guard let former = report.from, former != report.to else { return }
+    guard let former = report.from, former != report.to else {
+      if wait { try DrainWait(node: report.to, group: group).requireAnswers(daemon) }
+      return
+    }
     let drain = DrainWait(node: former, group: group)
     if wait {
       try drain.wait(daemon, isQuiet: json)

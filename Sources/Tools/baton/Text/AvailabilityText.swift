@@ -4,11 +4,11 @@ import Base
 import Control
 
 func availabilityText(_ report: AvailabilityReport, on canvas: Canvas) -> String {
-  guard let availability = report.availability else {
+  guard let percentage = report.shareText else {
     return "\(canvas.paint(report.group, .title)): no data since \(report.from)\n"
   }
   let isMissed = report.budgetSeconds.map { $0 < 0 } ?? false
-  let share = canvas.paint(percentText(availability), isMissed ? .bad : report.reservation.isEmpty ? .good : .warning)
+  let share = canvas.paint(percentage, isMissed ? .bad : report.reservation.isEmpty ? .good : .warning)
   let known = Duration.seconds(report.servedSeconds + report.unservedSeconds).readable
   var lines = ["\(canvas.paint(report.group, .title)): \(share) available over \(known)\(report.reservation)"]
   lines += gapLines(report).map { canvas.paint("  \($0)", .faint) }

@@ -58,6 +58,12 @@ struct Diagnosis {
     }
     for group in status.groups {
       if let note = group.providerNote(on: status.node) { add(.good, "\(group.name): \(note)") }
+      // A master that answers no ping at all has a warning of its own.
+      if let ping = group.unansweredVIP, ping.pingOnly,
+        !status.nodes.contains(where: { $0.name == ping.master && $0.unansweredEchoes != nil })
+      {
+        add(.notice, "\(group.name): \(ping.text)")
+      }
     }
     // A failover does not help a group that is down although it has a master.
     forecasts = status.groups.filter { $0.master == nil || !down.contains($0.name) }.map {

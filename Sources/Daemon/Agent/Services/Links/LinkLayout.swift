@@ -144,7 +144,7 @@ struct LinkLayout: Equatable, Sendable {
 }
 
 extension VirtualAddress {
-  fileprivate func sharesSubnet(with host: IPAddress) -> Bool {
+  func sharesSubnet(with host: IPAddress) -> Bool {
     IPNetwork(of: address, prefixLength: prefixLength).contains(host)
   }
 }

@@ -126,6 +126,9 @@ final class VIPPinger: HostService {
     return PingExchange(peers: peers)
   }
 
+  /// Returns nil for an interface that is down.
+  func upPort(named name: String) -> PingExchange.Port? { down.contains(name) ? nil : ports[name] }
+
   // MARK: Pings
 
   /// Pings those of the addresses that are on a link with neighbours.

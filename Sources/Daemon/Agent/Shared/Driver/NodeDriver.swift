@@ -56,6 +56,8 @@ final class NodeDriver: HeartbeatReceiver {
   var hearOutages: ((Heartbeat, NodeDriver) -> Void)?
   /// The same for drains of real servers.
   var hearServerDrains: ((Heartbeat, NodeDriver) -> Void)?
+  /// The same for notes about the check of VIPs.
+  var hearReachNotes: ((Heartbeat, NodeDriver) -> Void)?
   /// Called with the address families that have a BGP session, before the node is told of them.
   var hearSessions: ((Set<IPAddress.Family>, NodeDriver) -> Void)?
   private var timer: (at: Instant, task: NIOScheduledCallback)?
@@ -142,6 +144,7 @@ final class NodeDriver: HeartbeatReceiver {
     handle(.heartbeat(heartbeat))
     if !heartbeat.outages.isEmpty { hearOutages?(heartbeat, self) }
     if !heartbeat.serverDrains.isEmpty { hearServerDrains?(heartbeat, self) }
+    if !heartbeat.reachNotes.isEmpty { hearReachNotes?(heartbeat, self) }
   }
 
   /// Passes one input to the node, and carries out the resulting effects.
