@@ -66,6 +66,13 @@ extension Node {
     return groups.ask(index) { question($0) }
   }
 
+  /// Whether this node holds a group in which no probe tests the service, while a hook runs or `master` has failed.
+  package func awaitsHooks(in id: WireID) -> Bool {
+    guard hooks.window.isRunning || host.failedHooks[id]?.hooks.contains(.master) == true, let index = index(of: id)
+    else { return false }
+    return groups[index].isHolding && !groups[index].health.testsService
+  }
+
   /// Applies `change` to one group and evaluates the group's rules. A group that is no longer configured is ignored.
   mutating func update(_ id: WireID, _ turn: inout Turn, _ change: (inout Group, inout Pass) -> Void) {
     if let index = index(of: id) { update([index], &turn, change) }

@@ -29,6 +29,10 @@ final class OutageExchange {
   private var hasTimer = false
   /// The address families that have a BGP session.
   private var routed: Set<IPAddress.Family> = []
+  private var unready = UnreadyMasters()
+  private var hookTimer: Scheduled<Void>?
+  /// The groups with a VIP that a standby cannot reach.
+  private var unanswered: [String: (since: Instant, cause: OutageCause)] = [:]
   /// The configured groups, with which a reload is compared.
   private var configured: [GroupSettings] = []
 
@@ -62,8 +66,36 @@ final class OutageExchange {
   }
 
   func note(unanswered signs: [String: (since: Instant, cause: OutageCause)], for driver: NodeDriver) {
-    ledger.note(signs: signs, at: BootClock.now) { driver.health(of: WireID(name: $0)) }
+    unanswered = signs
+    reviewSigns(driver)
+  }
+
+  /// Passes the unreachable VIPs and the unfinished hooks to the ledger.
+  private func reviewSigns(_ driver: NodeDriver) {
+    let now: Instant = BootClock.now
+    let cause = OutageCause(.software, "the hooks on master \(driver.settings.node.name) have not succeeded")
+    var signs: [String: (since: Instant, cause: OutageCause)] = unanswered
+    for (group, since) in unready.review(at: now, awaitsHooks: { driver.awaitsHooks(in: WireID(name: $0)) }) {
+      signs[group] = signs[group] ?? (since, cause)
+    }
+    ledger.note(signs: signs, at: now) { driver.health(of: WireID(name: $0)) }
     if !ledger.found.isEmpty { setTimer(for: driver) }
+    pollHooks(driver)
+  }
+
+  private func watchHooks(of name: String, _ driver: NodeDriver) {
+    guard let group = driver.settings(of: WireID(name: name)), group.hooks[.master] != nil else { return }
+    unready.watch(name, delay: group.runHooks == .whenFinal ? group.rideThrough : .zero, at: BootClock.now)
+    pollHooks(driver)
+  }
+
+  private func pollHooks(_ driver: NodeDriver) {
+    guard hookTimer == nil, !unready.isEmpty else { return }
+    let bound = NIOLoopBound((exchange: self, driver: driver), eventLoop: driver.eventLoop)
+    hookTimer = driver.eventLoop.scheduleTask(in: .milliseconds(500)) {
+      bound.value.exchange.hookTimer = nil
+      bound.value.exchange.reviewSigns(bound.value.driver)
+    }
   }
 
   func noteExcusedProbes(of group: WireID, for driver: NodeDriver) {
@@ -87,6 +119,7 @@ final class OutageExchange {
     if case .group(let group, .transition(.master, _, _, _)) = event {
       time = driver.removedSince(WireID(name: group)) ?? time
     }
+    if case .group(let group, .transition(_, .master, _, _)) = event { watchHooks(of: group, driver) }
     switch event {
     case .reconfigured: reconfigure(driver)
     case .group(_, .addressFault): noteLinks(for: driver)

@@ -112,6 +112,7 @@ final class NodeDriver: HeartbeatReceiver {
   func removalTime(of group: String, on peer: String) -> Duration { ask { $0.removalTime(of: group, on: peer) } }
   var lease: Duration { ask { $0.leaseTiming.lease } }
   var countsFrames: Bool { ask { $0.countsFrames(at: clock()) } }
+  func awaitsHooks(in group: WireID) -> Bool { ask { $0.awaitsHooks(in: group) } }
   /// Whether this node holds the group's VIPs.
   func holds(_ group: WireID) -> Bool { node.ask(group) { $0.isHolding } ?? false }
   /// Whether a group is an anycast group that clients reach on another node.
