@@ -137,7 +137,8 @@ extension KernelTests {
     @Test func theHostsOwnAddressesAreAnnouncedWhereTheyAre() throws {
       try pair.host.ip(["addr add 10.0.0.1/24 dev h0"])
       let capture = try Capture(in: pair.peer, interface: "p0")
-      try pair.host.run { announcer.announce(own: [v4.address, IPAddress(v4: 0x0a00_0001)], on: "h0") }
+      let found = try pair.host.run { announcer.announce(own: [v4.address, IPAddress(v4: 0x0a00_0001)], on: "h0") }
+      #expect(found == [IPAddress(v4: 0x0a00_0001)])
       #expect(try capture.announcements(2).allSatisfy { $0[28..<32] == [10, 0, 0, 1] })
     }
 

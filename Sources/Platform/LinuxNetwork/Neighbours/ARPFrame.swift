@@ -43,6 +43,9 @@ package enum ARPFrame {
     message(.request, from: source, at: hardwareAddress, to: target, at: .zero)
   }
 
+  /// Whether an Ethernet frame carries an ARP message.
+  package static func isARP(_ frame: [UInt8]) -> Bool { frame.dropFirst(12).starts(with: [0x08, 0x06]) }
+
   /// The sender of an ARP reply, given from the ARP header on; nil for any other message.
   package static func answerer(_ message: ArraySlice<UInt8>) -> IPAddress? {
     let form: [UInt8] = [0, 1, 0x08, 0x00, 6, 4, 0, Form.reply.rawValue]

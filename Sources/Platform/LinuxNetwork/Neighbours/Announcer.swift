@@ -45,21 +45,23 @@ package final class Announcer: Sendable {
     isBrief: Bool = false
   ) -> [AddressFailure] {
     var targets = AnnouncementTargets(announcer: self)
-    return announce(addresses, on: chosen, isBrief: isBrief, &targets)
+    return announce(addresses, on: chosen, as: isBrief ? [.request] : ARPFrame.Form.allCases, &targets)
   }
 
   /// The same as one of many calls in a row, for which the interfaces are looked at once.
+  ///
+  /// - Parameter forms: The frames for each IPv4 address.
   package func announce(
     _ addresses: [VirtualAddress],
     on chosen: [String],
-    isBrief: Bool,
+    as forms: [ARPFrame.Form],
     _ targets: inout AnnouncementTargets
   ) -> [AddressFailure] {
     addresses.compactMap { address in
       do throws(Errno) {
         let (places, failure) = try targets.all(for: address, on: chosen)
         for target in places {
-          for frame in target.frames(for: address.address).prefix(isBrief ? 1 : .max) { try send(frame, to: target) }
+          for frame in target.frames(for: address.address, as: forms) { try send(frame, to: target) }
         }
         return failure.map { AddressFailure(operation: .announce, address: address, cause: $0) }
       } catch {
@@ -82,9 +84,12 @@ package final class Announcer: Sendable {
   }
 
   /// Announces those of the host's own addresses that an interface has, as the kernel would with `arp_notify`.
-  package func announce(own addresses: [IPAddress], on interface: String) {
+  ///
+  /// - Returns: Those addresses.
+  package func announce(own addresses: [IPAddress], on interface: String) -> [IPAddress] {
     let here = InterfaceAddress.all().filter { $0.interface == interface && addresses.contains($0.address) }
     _ = announce(here.map { VirtualAddress(address: $0.address, prefixLength: $0.address.width, interface: interface) })
+    return here.map(\.address)
   }
 
   /// Room for a round of several thousand frames, in case the interface takes them more slowly than they come.
@@ -212,9 +217,9 @@ private final class Target {
   }
 
   /// The frames that announce an address.
-  func frames(for address: IPAddress) -> [[UInt8]] {
+  func frames(for address: IPAddress, as forms: [ARPFrame.Form]) -> [[UInt8]] {
     switch address.family {
-    case .v4: ARPFrame.Form.allCases.compactMap { ARPFrame.gratuitous($0, for: address, at: hardwareAddress) }
+    case .v4: forms.compactMap { ARPFrame.gratuitous($0, for: address, at: hardwareAddress) }
     case .v6:
       [NeighborAdvertisementFrame.unsolicited(for: address, at: hardwareAddress, isRouter: isRouter)].compactMap { $0 }
     }

@@ -58,7 +58,12 @@ struct HopCheck: Sendable {
     defer { if !SideThread.start({ socket.close() }) { socket.close() } }
     let token: UInt64 = .random(in: .min ... .max)
     for wait in Self.waits {
-      for frame in frames(token: token) { _ = kernel.transmit(frame, on: port.index) }
+      for frame in frames(token: token) {
+        // Only the first attempt may exceed the ARP budget.
+        if wait == Self.waits.first || !ARPFrame.isARP(frame) || kernel.arp.hasRoom(for: .question, at: BootClock.now) {
+          _ = kernel.transmit(frame, on: port.index)
+        }
+      }
       let end: Instant = BootClock.now + wait
       while true {
         let isLast: Bool = BootClock.now >= end

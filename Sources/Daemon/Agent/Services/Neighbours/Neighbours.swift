@@ -13,7 +13,8 @@ final class Neighbours: HostService {
   private let kernel: Kernel
   private let journal: JournalService
   private var queue = AnnouncementQueue()
-  /// Whether the timer for the announcement queue's next time slot is running.
+  private var arpQueue = ARPQueue()
+  /// Whether the timer for the queues' next time slot is running.
   private var isPaced = false
   private var links: [Int32: Link] = [:]
   private(set) var conflicts: ConflictWatch?
@@ -26,17 +27,41 @@ final class Neighbours: HostService {
   ///
   /// - Parameter isFirst: Whether the neighbours' caches may still point to another host, as after a takeover.
   func announce(_ addresses: [VirtualAddress], of group: WireID, isFirst: Bool, for driver: NodeDriver) {
-    let round = AnnouncementQueue.Round(group: group, addresses: addresses)
-    switch queue.add(round, isFirst: isFirst) {
-    case .send: send(round, isBrief: false, for: driver)
-    case .sendFirstFrames: send(round, isBrief: true, for: driver)
-    case .wait: break
+    let (budgeted, others) = split(addresses, of: group, for: driver)
+    if isFirst {
+      for address in budgeted {
+        kernel.arp.note(.announcement, at: BootClock.now)
+        send(ARPQueue.Frame(kind: .request, address: address, group: group), for: driver)
+      }
     }
+    if !others.isEmpty {
+      let round = AnnouncementQueue.Round(group: group, addresses: others)
+      switch queue.add(round, isFirst: isFirst) {
+      case .send: send(round, isBrief: false, for: driver)
+      case .sendFirstFrames: send(round, isBrief: true, for: driver)
+      case .wait: break
+      }
+    }
+    arpQueue.add(isFirst ? [.reply, .probe] : ARPQueue.Kind.allCases, for: budgeted, of: group)
+    sendWaitingFrames(for: driver)
     awaitSlot(for: driver)
   }
 
   /// Cancels the queued announcements of VIPs that are about to leave this host.
-  func forget(_ addresses: [VirtualAddress], of group: WireID) { queue.remove(addresses, of: group) }
+  func forget(_ addresses: [VirtualAddress], of group: WireID) {
+    queue.remove(addresses, of: group)
+    arpQueue.remove(addresses)
+  }
+
+  /// Separates the addresses whose frames wait for the ARP budget. A configured `interval` overrides the budget.
+  private func split(_ addresses: [VirtualAddress], of group: WireID, for driver: NodeDriver)
+    -> (budgeted: [VirtualAddress], others: [VirtualAddress])
+  {
+    guard kernel.arp.isLimited, driver.settings(of: group)?.delivery.announcement.interval == nil else {
+      return ([], addresses)
+    }
+    return (addresses.filter { $0.address.family == .v4 }, addresses.filter { $0.address.family == .v6 })
+  }
 
   private func awaitSlot(for driver: NodeDriver) {
     guard !isPaced else { return }
@@ -45,33 +70,62 @@ final class Neighbours: HostService {
     driver.eventLoop.scheduleTask(in: .nanoseconds(AnnouncementQueue.slot.nanoseconds)) {
       let (neighbours, driver) = bound.value
       neighbours.isPaced = false
-      guard let rounds = neighbours.queue.nextSlot() else { return }
-      for round in rounds { neighbours.send(round, isBrief: false, for: driver) }
-      neighbours.awaitSlot(for: driver)
+      let rounds: [AnnouncementQueue.Round]? = neighbours.queue.nextSlot()
+      for round in rounds ?? [] { neighbours.send(round, isBrief: false, for: driver) }
+      neighbours.sendWaitingFrames(for: driver)
+      if rounds != nil || !neighbours.arpQueue.isEmpty { neighbours.awaitSlot(for: driver) }
     }
   }
 
-  private func send(_ round: AnnouncementQueue.Round, isBrief: Bool, for driver: NodeDriver) {
+  private func sendWaitingFrames(for driver: NodeDriver) {
+    for frame in arpQueue.take(within: kernel.arp, at: BootClock.now) { send(frame, for: driver) }
+  }
+
+  private func send(_ frame: ARPQueue.Frame, for driver: NodeDriver) {
+    let round = AnnouncementQueue.Round(group: frame.group, addresses: [frame.address])
+    switch frame.kind {
+    case .request: send(round, isBrief: true, for: driver)
+    case .reply: send(round, isBrief: true, form: .reply, for: driver)
+    case .probe: kernel.ask(about: round.addresses, on: interfaces(of: frame.group, for: driver))
+    }
+  }
+
+  private func send(
+    _ round: AnnouncementQueue.Round,
+    isBrief: Bool,
+    form: ARPFrame.Form = .request,
+    for driver: NodeDriver
+  ) {
     let bound = driver.bound
-    let interfaces = driver.settings(of: round.group)?.delivery.announcement.interfaces ?? []
-    kernel.announce(round.addresses, on: interfaces, isBrief: isBrief) { [journal] failure in
-      guard let failure, !isBrief else { return }
+    let chosen: [String] = interfaces(of: round.group, for: driver)
+    kernel.announce(round.addresses, on: chosen, isBrief: isBrief, form: form) { [journal] failure in
+      // The rest of the round follows a lone request, and reports the same failure.
+      guard let failure, !isBrief || form == .reply else { return }
       bound.execute {
         journal.note(.group($0.settings(of: round.group)?.name ?? "\(round.group)", .addressesFailed(failure)))
       }
     }
   }
 
+  private func interfaces(of group: WireID, for driver: NodeDriver) -> [String] {
+    driver.settings(of: group)?.delivery.announcement.interfaces ?? []
+  }
+
   // MARK: Foreign owners
 
   /// Queries the link for a host outside the cluster that uses one of these VIPs, before this host adds them.
   func ask(about addresses: [VirtualAddress], of group: WireID, for driver: NodeDriver) {
-    kernel.ask(about: addresses, on: driver.settings(of: group)?.delivery.announcement.interfaces ?? [])
+    let (budgeted, others) = split(addresses, of: group, for: driver)
+    if !others.isEmpty { kernel.ask(about: others, on: interfaces(of: group, for: driver)) }
+    arpQueue.add([.probe], for: budgeted, of: group)
+    sendWaitingFrames(for: driver)
+    if !arpQueue.isEmpty { awaitSlot(for: driver) }
   }
 
   /// Starts watching for hosts outside the cluster that use one of its addresses.
   func start(on host: OpenedHost, for driver: NodeDriver) {
     links = Dictionary(host.links)
+    kernel.arp.configure(driver.settings)
     do throws(SystemError) {
       let watch = try ConflictWatch()
       try watch.configure(driver.settings)
@@ -105,6 +159,7 @@ final class Neighbours: HostService {
   }
 
   func configure(_ settings: ClusterSettings) {
+    kernel.arp.configure(settings)
     // This runs on the kernel thread: it is slow for thousands of addresses, and must precede the next ARP query.
     kernel.perform { [conflicts, journal] in
       do throws(SystemError) {

@@ -21,6 +21,9 @@ final class VIPPinger: HostService {
   /// The state of the pings. It outlives the socket, so that the peers' MAC addresses are remembered.
   private var exchange = PingExchange(peers: [:])
   private var survey = EchoSurvey()
+  private var requests = PingRequests()
+  /// The earlier replies that the next read passes on again, for requests that were left out.
+  private var reused: [(reply: PingFrame.Reply, interface: Int32)] = []
   private var targets = SurveyTargets()
   private var session: Session?
   private var warnedAt: Instant?
@@ -177,7 +180,11 @@ final class VIPPinger: HostService {
   }
 
   private func read(into driver: NodeDriver) {
-    guard let replies = session?.socket.read(), !replies.isEmpty else { return }
+    guard var replies = session?.socket.read() else { return }
+    for case (.resolved(let station), let interface) in replies { requests.note(station, on: interface) }
+    replies += reused
+    reused = []
+    guard !replies.isEmpty else { return }
     let now: Instant = BootClock.now
     let answers: [Input] = replies.flatMap {
       perform(exchange.take($0.reply, on: $0.interface, at: now))
@@ -194,11 +201,24 @@ final class VIPPinger: HostService {
       case .report(let group, let answer): return .vipAnswered(group: group, answer)
       case .send(let frame, let interface):
         // A failed send counts as no reply; link failures are reported elsewhere.
-        _ = kernel.transmit(frame, on: interface)
+        if admit(frame, on: interface) { _ = kernel.transmit(frame, on: interface) }
         session?.sentAt = BootClock.now
         return nil
       }
     }
+  }
+
+  /// Returns false for an ARP request that is left out, and queues the replies that stand in for it.
+  private func admit(_ frame: [UInt8], on interface: Int32) -> Bool {
+    guard kernel.arp.isLimited, ARPFrame.isARP(frame), case .request(_, let target)? = ResolutionMessage(frame: frame)
+    else { return true }
+    let now: Instant = BootClock.now
+    let hasRoom: Bool = kernel.arp.hasRoom(for: .question, at: now)
+    guard case .reuse(let stations) = requests.ask(for: target, on: interface, hasRoom: hasRoom, at: now) else {
+      return true
+    }
+    for station in stations { reused.append((.resolved(station), interface)) }
+    return false
   }
 
   private func open(for driver: NodeDriver) -> Bool {

@@ -15,6 +15,7 @@ import System
 
 /// Addresses and announcements, done in order on one thread.
 final class Kernel: Sendable {
+  let arp = ARPBudget()
   private let table: AddressTable
   private let announcer: Announcer
   private let thread = NIOThreadPool(numberOfThreads: 1)
@@ -57,7 +58,7 @@ final class Kernel: Sendable {
     set { leaseEnds.store(newValue?.nanoseconds ?? .min, ordering: .relaxed) }
   }
 
-  private var isTimely: Bool { deadline.map { BootClock.now < $0 } ?? false }
+  var isTimely: Bool { deadline.map { BootClock.now < $0 } ?? false }
 
   // MARK: What is asked for
 
@@ -85,6 +86,7 @@ final class Kernel: Sendable {
     let addresses: [VirtualAddress]
     let interfaces: [String]
     let isBrief: Bool
+    let form: ARPFrame.Form
     let completion: @Sendable (String?) -> Void
   }
 
@@ -145,22 +147,28 @@ final class Kernel: Sendable {
   /// - Parameters:
   ///   - interfaces: The interfaces to announce on; if empty, each address's own interface.
   ///   - isBrief: Whether one frame is enough for each.
+  ///   - form: The form of that one frame in IPv4.
   func announce(
     _ addresses: [VirtualAddress],
     on interfaces: [String],
     isBrief: Bool,
+    form: ARPFrame.Form = .request,
     completion: @escaping @Sendable (String?) -> Void
   ) {
     submit(
       .announcement(
-        Announcement(addresses: addresses, interfaces: interfaces, isBrief: isBrief, completion: completion)
+        Announcement(addresses: addresses, interfaces: interfaces, isBrief: isBrief, form: form, completion: completion)
       )
     )
   }
 
   /// Announces those of the host's own addresses that are on this interface. This needs no lease.
   func announce(own addresses: [IPAddress], on interface: String) {
-    perform { [announcer] in announcer.announce(own: addresses, on: interface) }
+    perform { [announcer, arp] in
+      for address in announcer.announce(own: addresses, on: interface) where address.family == .v4 {
+        for _ in ARPFrame.Form.allCases { arp.note(.announcement, at: BootClock.now) }
+      }
+    }
   }
 
   /// Queries the link for addresses that this host lacks. This needs no lease, since it draws no traffic here.
@@ -244,7 +252,8 @@ final class Kernel: Sendable {
     // A late announcement would draw traffic to a host that does not answer.
     guard isTimely else { return }
     let (addresses, interfaces) = (announcement.addresses, announcement.interfaces)
-    let failures = announcer.announce(table.placed(addresses), on: interfaces, isBrief: announcement.isBrief, &targets)
+    let forms: [ARPFrame.Form] = announcement.isBrief ? [announcement.form] : ARPFrame.Form.allCases
+    let failures = announcer.announce(table.placed(addresses), on: interfaces, as: forms, &targets)
     announcement.completion(failures.first?.description)
     if !announcement.isBrief { announcer.ask(about: addresses, on: interfaces, &targets) }
   }
@@ -334,6 +343,7 @@ final class Kernel: Sendable {
 
   /// Sends a frame directly, bypassing the kernel thread. Returns the error, or nil on success.
   func transmit(_ frame: [UInt8], on index: Int32) -> Errno? {
+    if ARPFrame.isARP(frame) { arp.note(.question, at: BootClock.now) }
     do throws(Errno) {
       try announcer.transmit(frame, on: index)
       return nil
