@@ -22,6 +22,10 @@ package struct VirtualAddress: Hashable, Sendable, CustomStringConvertible, Coda
   /// `10.0.0.5/24 on eth0`
   package var description: String { "\(address)/\(prefixLength) on \(interface)" }
 
+  package func sharesSubnet(with host: IPAddress) -> Bool {
+    IPNetwork(of: address, prefixLength: prefixLength).contains(host)
+  }
+
   /// What makes an address unique: link-local ones exist once for each interface.
   package struct Identity: Hashable, Codable, Sendable {
     let address: IPAddress

@@ -9,10 +9,19 @@ extension ByteWriter {
       writer.write(note.subject.group.rawValue)
       writer.write(note.state.rawValue)
       writer.write(UInt8(note.hosts.count))
-      for address in [note.subject.vip] + note.hosts {
-        writer.write(address.family.rawValue)
-        writer.write(address)
-      }
+      writer.write(withFamilies: [note.subject.vip] + note.hosts)
+      guard let details = note.details else { return }
+      writer.write(UInt8(details.isUnchecked ? 1 : 0))
+      writer.write(contentsOf: (details.answerer ?? HardwareAddress.zero).bytes)
+      writer.write(UInt8(details.refused.count))
+      writer.write(withFamilies: details.refused)
+    }
+  }
+
+  private mutating func write(withFamilies addresses: [IPAddress]) {
+    for address in addresses {
+      write(address.family.rawValue)
+      write(address)
     }
   }
 }
@@ -25,7 +34,19 @@ extension ByteReader {
     else { return nil }
     let hosts: [IPAddress] = (0..<count).compactMap { _ in readFamilyAndAddress() }
     guard hosts.count == Int(count) else { return nil }
-    return LinkNote(LinkNote.Subject(group: WireID(rawValue: group), vip: vip), state, hosts: hosts)
+    let subject = LinkNote.Subject(group: WireID(rawValue: group), vip: vip)
+    return LinkNote(subject, state, hosts: hosts, details: readLinkDetails())
+  }
+
+  private mutating func readLinkDetails() -> LinkNote.Details? {
+    guard let flags = read(UInt8.self), let mac = HardwareAddress(bytes: (0..<6).compactMap { _ in read(UInt8.self) }),
+      let count = read(UInt8.self)
+    else { return nil }
+    var details = LinkNote.Details()
+    details.isUnchecked = flags & 1 != 0
+    details.answerer = mac == HardwareAddress.zero ? nil : mac
+    details.refused = (0..<count).compactMap { _ in readFamilyAndAddress() }
+    return details.refused.count == Int(count) ? details : nil
   }
 
   mutating func readFamilyAndAddress() -> IPAddress? {

@@ -67,12 +67,28 @@ import Testing
     #expect(layout([sync: 1], after: layout([sync: 2])).bypassed.isEmpty)
   }
 
-  @Test func theSenderIsNeverAVIP() throws {
+  @Test func aVIPOrTheUnspecifiedAddressIsTheSenderOnlyOnRequest() throws {
     let bare = try #require(layout([vip: 1, sync: 2]).bypassed["lan"])
-    #expect(bare.sender(towards: client).address == IPAddress(v4: 0))
-    #expect(bare.sender(towards: IPAddress(v6: 9)).address.description == "fe80::200:5eff:fe00:101")
+    #expect(bare.sender(towards: client) == nil)
+    #expect(bare.sender(towards: vip, as: .unspecified)?.address == IPAddress(v4: 0))
+    #expect(bare.sender(towards: client, as: .vip(vip, virtualMAC: nil)) == PingFrame.Station(vip, at: mac(1)))
+    #expect(bare.sender(towards: client, as: .vip(vip, virtualMAC: mac(7))) == PingFrame.Station(vip, at: mac(7)))
+    #expect(bare.sender(towards: IPAddress(v6: 9))?.address.description == "fe80::200:5eff:fe00:101")
     let numbered = try #require(layout([IPAddress(v4: 0x0900_0001): 1, lan: 1, sync: 2]).bypassed["lan"])
-    #expect(numbered.sender(towards: client).address == lan)
+    #expect(numbered.sender(towards: client)?.address == lan)
+  }
+
+  @Test func otherHostsQuestionsForThisHostAreNoted() {
+    let host = layout([lan: 1, sync: 2])
+    var inbox = LinkInbox()
+    inbox.note(.request(from: PingFrame.Station(sync, at: mac(2)), target: lan), host)
+    let own = inbox.endRound(on: "lan")
+    for target in [vip, lan, client] {
+      inbox.note(.request(from: PingFrame.Station(IPAddress(v4: 0), at: mac(9)), target: target), host)
+    }
+    let foreign = inbox.endRound(on: "lan")
+    #expect(own.questioned.isEmpty)
+    #expect(foreign.questioned == [vip, lan])
   }
 
   @Test func aSurveyListsOtherHostsOfTheLink() {
@@ -80,6 +96,7 @@ import Testing
     entries.append(NeighbourTable.Entry(address: IPAddress(v4: 7), interface: 2, age: 0))
     let survey = layout([lan: 1, sync: 2]).survey(of: "lan", neighbours: entries) { _, _ in nil }
     #expect(survey.own == [lan])
+    #expect(survey.hardwareAddresses == [mac(1)])
     #expect(survey.neighbours == [client])
   }
 

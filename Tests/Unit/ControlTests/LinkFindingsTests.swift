@@ -66,4 +66,13 @@ import Testing
     #expect(Headline(pair(.unanswered)).title == "Healthy")
     #expect(pair(.alive).findings.isEmpty)
   }
+
+  @Test func `diagnose names an unchecked link on the peers too`() {
+    var status = pair(.alive)
+    status.groups[0].links[0].uncheckedPeers = ["beta"]
+    var diagnosis = Diagnosis()
+    diagnosis.take(status)
+    #expect(diagnosis.items.contains { $0.text.contains("link eth0 of beta is unchecked") })
+    #expect(Headline(status).title == "Healthy")
+  }
 }

@@ -370,3 +370,25 @@ func `doubts about a service share one block`(flags: UInt8) throws {
     #expect(found == (length == value.count ? note : nil))
   }
 }
+
+@Test func `the details of a link note follow the bytes that an older release reads`() {
+  let subject = LinkNote.Subject(group: WireID(rawValue: 7), vip: IPAddress(v4: 9))
+  var details = LinkNote.Details()
+  details.isUnchecked = true
+  details.answerer = HardwareAddress(bytes: [2, 0, 0, 0, 0, 5])
+  details.refused = [IPAddress(v4: 3)]
+  let note = LinkNote(subject, .unanswered, hosts: [], details: details)
+  let older: [UInt8] = [0, 0, 0, 7, 1, 0, 4, 0, 0, 0, 9]
+  let value: [UInt8] = older + [1, 2, 0, 0, 0, 0, 5, 1, 4, 0, 0, 0, 3]
+  var writer = ByteWriter(size: 0)
+  writer.write(note)
+  #expect(Array(writer.bytes) == block(62, value))
+  #expect(note.encodedSize == writer.bytes.count)
+  for length in older.count...value.count {
+    let found = value.prefix(length).withUnsafeBytes { bytes in
+      var reader = ByteReader(bytes)
+      return reader.readLinkNote()
+    }
+    #expect(found == (length == value.count ? note : LinkNote(subject, .unanswered, hosts: [])))
+  }
+}

@@ -6,10 +6,15 @@ import Settings
 
 extension Node {
   package func linkStatuses(at now: Instant) -> [LinkStatus] {
-    watches.all.filter { $0.due != nil }.map { watch in
-      let silent: [PeerSession] = sessions.filter { $0.isAlive && watch.isSilent(on: $0.id, at: now) }
-      let names: [String] = silent.map { settingsIndex.members.names[$0.node] }
-      return LinkStatus(interface: watch.interface, state: watch.state, silentPeers: names)
+    watches.all.filter { $0.due != nil }.map { (watch: LinkWatch) -> LinkStatus in
+      var (silent, unchecked): ([String], [String]) = ([], [])
+      for session in sessions where session.isAlive {
+        guard let note = watch.reports.noteForStatus(of: session.id, at: now) else { continue }
+        let name: String = settingsIndex.members.names[session.node]
+        if note.state == .silent { silent.append(name) }
+        if note.details?.isUnchecked == true { unchecked.append(name) }
+      }
+      return LinkStatus(interface: watch.interface, state: watch.state, silentPeers: silent, uncheckedPeers: unchecked)
     }
   }
 
@@ -24,9 +29,12 @@ extension Node {
   mutating func askLinks(_ turn: inout Turn) {
     guard let first = watches.nextDeadline, first <= turn.now else { return }
     var questions: [LinkQuestion] = []
-    for index in watches.all.indices where watches.all[index].due.map({ $0 <= turn.now }) == true {
+    let due: Set<String> = watches.interfaces { [now = turn.now] in $0.due.map { $0 <= now } == true }
+    let vips: [String: [LinkTargets.OpenVIP]] = openVIPs(on: due)
+    for index in watches.all.indices where due.contains(watches.all[index].interface) {
       let scene: LinkWatch.Scene = scene(of: index, at: turn.now)
-      questions.append(watches.all[index].ask(scene))
+      let own: [LinkTargets.OpenVIP] = vips[watches.all[index].interface] ?? []
+      questions.append(watches.all[index].ask(scene, from: own))
     }
     watches.isAsking = true
     turn.outbox.effects.append(.askLinks(questions))
@@ -52,9 +60,8 @@ extension Node {
       let watch = watches.index(of: vip.interface)
     else { return }
     let holds: Bool = groups[group].isHolding
-    let outcome: LinkWatch.Outcome = watches.all[watch].hear(note, from: peer, holdsItsVIP: holds, at: turn.now)
-    if outcome.hasReturned { announce(on: vip.interface, &turn) }
-    passVerdictsOn(&turn)
+    let scene: LinkWatch.Scene = scene(of: watch, at: turn.now)
+    watches.all[watch].hear(note, from: peer, holdsItsVIP: holds, scene)
   }
 
   /// Passes each link's changed verdict on to its groups.
@@ -74,12 +81,32 @@ extension Node {
 
   private func comparesLinks(with session: Int) -> Bool { sessions[session].isTwoWay && !sessions[session].isOnDemand }
 
+  /// Returns the VIPs from which this node may ask, by interface. A question draws the asked host's traffic here, so a
+  /// master that may be the one cut off does not use its VIPs.
+  private func openVIPs(on interfaces: Set<String>) -> [String: [LinkTargets.OpenVIP]] {
+    var vips: [String: [LinkTargets.OpenVIP]] = [:]
+    for group in groups where group.isHolding && group.state.mastership?.isUnwitnessed == false {
+      guard group.settings.supports(.announce) else { continue }
+      for address in group.servable where interfaces.contains(address.interface) {
+        guard LinkTargets.isUseful(address.address, beside: vips[address.interface] ?? []) else { continue }
+        let mac: HardwareAddress? = group.settings.delivery.virtualMAC?.address(for: address.address.family)
+        vips[address.interface, default: []].append(LinkTargets.OpenVIP(address: address, virtualMAC: mac))
+      }
+    }
+    return vips
+  }
+
   private func scene(of watch: Int, at now: Instant) -> LinkWatch.Scene {
-    LinkWatch.Scene(
+    let group: Int? = index(of: watches.all[watch].subject.group)
+    let masters: [PeerSession] = sessions.filter { session in
+      group.map { groups[$0].peers[session.node].record?.state == .master } == true
+    }
+    return LinkWatch.Scene(
       now: now,
-      holdsVIP: index(of: watches.all[watch].subject.group).map { groups[$0].isMaster } == true,
+      holdsVIP: group.map { groups[$0].isMaster } == true,
       holdsNothing: !counters.contains(.needsLease),
-      hasPeers: sessions.indices.contains(where: comparesLinks)
+      hasPeers: sessions.indices.contains(where: comparesLinks),
+      masters: masters.map(\.id)
     )
   }
 }

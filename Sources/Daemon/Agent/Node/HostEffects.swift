@@ -94,7 +94,7 @@ final class HostEffects {
     case .closeGate(let addresses): lease.close(addresses)
     case .drainGate(let addresses, _): return lease.drain(addresses)
     case .drainAddresses(let group, let operation, let addresses):
-      neighbours.forget(addresses, of: group)
+      stopAnnouncing(addresses, of: group)
       drains.begin(addresses, (group, operation), for: driver)
     case .countConnections(let group, let operation, let addresses):
       drains.count(addresses, (group, operation), for: driver)
@@ -114,7 +114,7 @@ final class HostEffects {
       drains.end(addresses)
       network.change(addresses, present: true, (group, operation), for: driver)
     case .removeAddresses(let group, let operation, let addresses):
-      neighbours.forget(addresses, of: group)
+      stopAnnouncing(addresses, of: group)
       network.change(addresses, present: false, (group, operation), for: driver)
       drains.end(addresses)
     case .refreshAddresses(let addresses): network.refresh(addresses, for: driver)
@@ -216,6 +216,11 @@ final class HostEffects {
       services.hooks.skipMasterHooks(of: group)
     default: break
     }
+  }
+
+  private func stopAnnouncing(_ addresses: [VirtualAddress], of group: WireID) {
+    neighbours.forget(addresses, of: group)
+    network.linkChecks.noteDeparture()
   }
 
   private func probeAfresh(_ names: [String], of id: WireID, for driver: NodeDriver) {

@@ -80,7 +80,9 @@ extension Snapshot {
     let interfaces: [String] = group.settings.checkedAddresses.map(\.interface).uniqued()
     return node.links.filter { interfaces.contains($0.interface) }.map { (link: LinkStatus) -> LinkReport in
       let state = LinkReport.State(rawValue: link.state.rawValue) ?? .other
-      return LinkReport(interface: link.interface, state: state, silentPeers: link.silentPeers)
+      var report = LinkReport(interface: link.interface, state: state, silentPeers: link.silentPeers)
+      report.uncheckedPeers = link.uncheckedPeers
+      return report
     }
   }
 

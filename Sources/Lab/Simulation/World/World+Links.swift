@@ -5,6 +5,8 @@ import Election
 
 extension World {
   private static let router = IPAddress(v4: 0xc633_64fe)
+  /// The hosts do not ask each other here, so one address stands for each host's own.
+  private static let ownAddress = IPAddress(v4: 0xc633_64fd)
 
   func reportBypassedLinks(of host: Int) {
     give(.input(.bypassedLinks(plan.paths > 1 ? ["eth0", "eth1"] : ["eth1"])), to: host)
@@ -14,6 +16,7 @@ extension World {
     guard let agent = hosts[host].agent else { return }
     let port: SwitchPort = hosts[host].port
     var survey = LinkSurvey()
+    survey.own = [Self.ownAddress]
     survey.peersAndRouters = [Self.router]
     let answers: [LinkAnswer] = questions.map { question in
       let path: Int = question.interface == "eth0" ? 0 : 1

@@ -15,15 +15,18 @@ extension LinkReport {
     for name in (state == .silent ? [node] : []) + silentPeers {
       list.add(servers.contains(name) ? .bad : .warning, silence(on: name), labels: [name: "\(interface) is silent"])
     }
-    switch state {
-    case .busy:
+    if state == .busy {
       let text: String =
         "link \(interface) of \(node) gets no ARP or ND replies, but may only be overloaded; "
         + "it counts as silent after 30 s at the latest"
       list.add(.warning, text)
-    case .unanswered:
-      list.add(.notice, "link \(interface) of \(node) cannot be checked: no node gets ARP or ND replies there")
-    case .alive, .silent, .other: break
+    }
+    let unchecked: [String] = (state == .unanswered ? [node] : []) + (uncheckedPeers ?? [])
+    for name in unchecked {
+      let text: String =
+        "link \(interface) of \(name) is unchecked: it gets no ARP or ND replies to compare with another node's, "
+        + "so a dead switch port would go unnoticed"
+      list.add(.notice, text)
     }
     return list
   }

@@ -15,6 +15,8 @@ package struct LinkReport: Codable, Hashable, Sendable {
   package var state: State
   /// The live peers whose link to the same network is silent.
   package var silentPeers: [String]
+  /// The live peers whose link is `unanswered`; nil from 0.5.0.
+  @Nullable package var uncheckedPeers: [String]? = nil
 
   package init(interface: String, state: State, silentPeers: [String] = []) {
     self.interface = interface

@@ -163,7 +163,10 @@ struct SmallCluster {
     hosts[host].effects.append(effect)
     switch effect {
     case .askLinks(let questions):
-      inputs.append((host, .linksAnswered(questions.compactMap { network?.answer($0, of: host, in: self) })))
+      var lan: BypassedLAN? = network
+      let answers: [LinkAnswer] = questions.compactMap { lan?.answer($0, of: host, in: self) }
+      network = lan
+      inputs.append((host, .linksAnswered(answers)))
     case .countFrames:
       if !hosts[host].isCut, !hosts[host].isDeaf { hosts[host].frames += 1 }
       let elsewhere = hosts[host].hasSecondNetwork ? UInt64(now.nanoseconds) : 0

@@ -8,6 +8,7 @@ import LinuxNetwork
 struct LinkInbox: Sendable {
   private var answered: [IPAddress] = []
   private var seekers: [IPAddress] = []
+  private var questioned: Set<IPAddress> = []
   /// The hosts that were last asked, the most recent first. Other hosts' replies cannot crowd theirs out.
   private var asked: [IPAddress] = []
   private var stations: [IPAddress: PingFrame.Station] = [:]
@@ -34,6 +35,8 @@ struct LinkInbox: Sendable {
       stations[host.address] = host
       if !answered.contains(host.address) { answered.append(host.address) }
     case .request(let host, let target):
+      let isOurs: Bool = layout.plan.vips.contains(target) || layout.ownAddresses.contains(target)
+      if isOurs, !layout.ownHardwareAddresses.contains(host.hardwareAddress) { questioned.insert(target) }
       guard Self.isOther(host, layout), layout.plan.vips.contains(target), !layout.plan.vips.contains(host.address),
         seekers.count < Self.capacity, !seekers.contains(host.address)
       else { return }
@@ -45,6 +48,8 @@ struct LinkInbox: Sendable {
     var answer = LinkAnswer(interface: interface)
     swap(&answer.answered, &answered)
     swap(&answer.seekers, &seekers)
+    swap(&answer.questioned, &questioned)
+    for host in answer.answered { answer.hardwareAddresses[host] = stations[host]?.hardwareAddress }
     awaited = []
     return answer
   }

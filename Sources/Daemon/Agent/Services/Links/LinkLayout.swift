@@ -34,6 +34,7 @@ struct BypassedLink: Equatable, Sendable {
   let hardwareAddress: HardwareAddress
   /// Its own index, and those of the virtual MAC interfaces above it.
   let indexes: Set<Int32>
+  let virtualMACs: Set<HardwareAddress>
   /// This host's usable addresses on it, without VIPs.
   let own: [VirtualAddress]
 
@@ -44,10 +45,16 @@ struct BypassedLink: Equatable, Sendable {
     return (usable.first { $0.address.isLinkLocal } ?? usable.first)?.address
   }
 
-  /// The sender of a question. A VIP would redirect the host's traffic, and `::` would look like a duplicate address.
-  func sender(towards host: IPAddress) -> PingFrame.Station {
+  /// The sender of a question; nil if that would be an IPv4 address of this host, and it has none. In IPv6, `::` would
+  /// look like a duplicate address.
+  func sender(towards host: IPAddress, as chosen: LinkQuestion.Sender? = nil) -> PingFrame.Station? {
+    switch chosen {
+    case .vip(let address, let virtualMAC)?: return PingFrame.Station(address, at: virtualMAC ?? hardwareAddress)
+    case .unspecified?: return PingFrame.Station(IPAddress(v4: 0), at: hardwareAddress)
+    case nil: break
+    }
     if let address = ownAddress(towards: host) { return PingFrame.Station(address, at: hardwareAddress) }
-    guard host.family == .v6 else { return PingFrame.Station(IPAddress(v4: 0), at: hardwareAddress) }
+    guard host.family == .v6 else { return nil }
     // The modified EUI-64 of RFC 4291, appendix A.
     var bytes: [UInt8] = hardwareAddress.bytes
     bytes[0] ^= 2
@@ -65,6 +72,8 @@ struct LinkLayout: Equatable, Sendable {
   private(set) var bypassed: [String: BypassedLink] = [:]
   /// Virtual MAC addresses are left out, since the master answers from them.
   private(set) var ownHardwareAddresses: Set<HardwareAddress> = []
+  /// This host's own addresses on the bypassed links, in the families of their VIPs.
+  private(set) var ownAddresses: Set<IPAddress> = []
   /// Where each node address was last seen, since it may vanish with the carrier.
   private var homes: [IPAddress: Set<Link>] = [:]
 
@@ -77,17 +86,21 @@ struct LinkLayout: Equatable, Sendable {
       if !found.isEmpty { homes[address] = Set(found) }
     }
     bypassed = [:]
+    ownAddresses = []
     for link in links.values where isBypassed(link) {
       guard let hardwareAddress = link.hardwareAddress else { continue }
       for name in link.names where plan.checked[name] != nil {
-        let above: [Int32] = links.values.filter { $0.mark?.interface.parent == name }.map(\.index)
+        let above: [Link] = links.values.filter { $0.mark?.interface.parent == name }
         let own: [InstalledAddress] = addresses.filter {
           $0.interfaceIndex == link.index && $0.answers && !plan.vips.contains($0.address)
         }
+        let families = Set(plan.checked[name, default: []].map(\.address.family))
+        ownAddresses.formUnion(own.map(\.address).filter { families.contains($0.family) })
         bypassed[name] = BypassedLink(
           link: link,
           hardwareAddress: hardwareAddress,
-          indexes: Set(above + [link.index]),
+          indexes: Set(above.map(\.index) + [link.index]),
+          virtualMACs: Set(above.compactMap(\.hardwareAddress)),
           own: own.map(\.virtualAddress).sorted { $0.address < $1.address }
         )
       }
@@ -107,6 +120,7 @@ struct LinkLayout: Equatable, Sendable {
   func survey(of name: String, neighbours: [NeighbourTable.Entry], route: (IPAddress, Int32?) -> Route?) -> LinkSurvey {
     var survey = LinkSurvey()
     guard let port = bypassed[name], let vips = plan.checked[name] else { return survey }
+    survey.hardwareAddresses = [port.hardwareAddress] + Array(port.virtualMACs)
     let families: [IPAddress.Family] = vips.map(\.address.family).uniqued()
     var hosts: [IPAddress] = plan.peers.filter { peer in
       guard let way = route(peer, nil) else { return false }
@@ -140,11 +154,5 @@ struct LinkLayout: Equatable, Sendable {
   /// avoids a dump of the routes, which may be a full BGP table.
   private static func farAddress(_ family: IPAddress.Family) -> IPAddress {
     family == .v4 ? IPAddress(v4: 0xc613_fffe) : IPAddress(v6: 0x2001_0002_0000_ffff_0000_0000_0000_0001)
-  }
-}
-
-extension VirtualAddress {
-  func sharesSubnet(with host: IPAddress) -> Bool {
-    IPNetwork(of: address, prefixLength: prefixLength).contains(host)
   }
 }

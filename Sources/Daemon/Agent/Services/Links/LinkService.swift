@@ -14,13 +14,16 @@ import System
 
 /// The host's side of link checks. Used on the heartbeat loop only.
 final class LinkService {
-  /// Only the service's thread takes this lock.
   private final class Worker: Sendable {
+    /// Only the service's thread takes this lock.
     let asker: Mutex<LinkAsker>
+    /// How often VIPs have begun to leave this host.
+    let departures = Atomic<Int>(0)
 
-    init(_ socket: ResolutionSocket) { asker = Mutex(LinkAsker(socket)) }
+    init(_ socket: ResolutionSocket, _ budget: ARPBudget) { asker = Mutex(LinkAsker(socket, budget)) }
   }
 
+  private let kernel: Kernel
   private let journal: JournalService
   private let thread = NIOThreadPool(numberOfThreads: 1)
   private var worker: Worker?
@@ -30,7 +33,7 @@ final class LinkService {
   /// Whether the sockets have failed. A reload tries again.
   private var hasFailed = false
 
-  init(_ journal: JournalService) { self.journal = journal }
+  init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
 
   func configure(_ settings: ClusterSettings) {
     plan = LinkPlan(settings)
@@ -55,7 +58,7 @@ final class LinkService {
     guard !hasFailed, !layout.bypassed.isEmpty else { return stop(for: driver) }
     guard worker == nil || layout != former else { return }
     do throws(SystemError) {
-      if worker == nil { worker = Worker(try ResolutionSocket()) }
+      if worker == nil { worker = Worker(try ResolutionSocket(), kernel.arp) }
     } catch {
       return fail(error, for: driver)
     }
@@ -76,10 +79,21 @@ final class LinkService {
   func ask(_ questions: [LinkQuestion], _ conflicts: ConflictWatch?, for driver: NodeDriver) {
     let bound: NIOLoopBound<NodeDriver> = driver.bound
     guard let worker else { return bound.execute { $0.handle(.linksAnswered([])) } }
-    thread.submit { _ in
-      let answers: [LinkAnswer] = worker.asker.withLock { $0.ask(questions, conflicts) }
+    let departures: Int = worker.departures.load(ordering: .sequentiallyConsistent)
+    thread.submit { [kernel] _ in
+      let answers: [LinkAnswer] = worker.asker.withLock { asker in
+        asker.ask(questions, conflicts) {
+          kernel.isTimely && worker.departures.load(ordering: .sequentiallyConsistent) == departures
+        }
+      }
       bound.execute { $0.handle(.linksAnswered(answers)) }
     }
+  }
+
+  /// Cancels the questions from VIPs that have not been sent yet, since a VIP is about to leave this host.
+  func noteDeparture() {
+    guard let worker else { return }
+    worker.departures.wrappingAdd(1, ordering: .sequentiallyConsistent)
   }
 
   private func fail(_ error: SystemError, for driver: NodeDriver) {

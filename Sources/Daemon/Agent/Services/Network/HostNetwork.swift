@@ -35,7 +35,7 @@ final class HostNetwork {
 
   init(_ kernel: Kernel, _ lease: HostLease, _ journal: JournalService) {
     (self.kernel, self.lease, self.journal) = (kernel, lease, journal)
-    linkChecks = LinkService(journal)
+    linkChecks = LinkService(kernel, journal)
   }
 
   /// The configured addresses that Baton has put here, by the kernel's own report.
