@@ -2,6 +2,7 @@
 
 import random
 import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from functools import partial
 
@@ -10,14 +11,17 @@ from namespaces import ip
 from pairs import ADDRESSES
 
 BUDGET_SECONDS = 5
+# The default limit of a switch's ARP inspection, in frames a second.
+ARP_LIMIT = 15
 
 TWO_PATHS = Setup()
 ONE_PATH = Setup(paths=("switch",))
 CABLE_ONLY = Setup(paths=("cable",))
 KEEPALIVED = replace(ONE_PATH, is_keepalived=True)
-NO_ADDRESS = replace(CABLE_ONLY, has_own_address=False)
+NO_ADDRESS = replace(CABLE_ONLY, has_own_address=False, has_router=True)
 IPV6 = Setup(is_ipv6=True)
 QUIET = Setup(has_client=False)
+FOUR_VIPS = Setup(vips=4)
 
 
 def expect_named(pair):
@@ -124,6 +128,38 @@ def packets(pair, fault=None):
     return text
 
 
+def hand_over(pair):
+    pair.baton("alpha", "handover", "web", "--wait").check_returncode()
+
+
+def arp_rate(pair, event=None):
+    """Each host's ARP frames at its switch port, with the kernel's, in the 10 s from an event on."""
+    pair.settle("alpha", "beta")
+    pair.watch(4)
+    captures = {host: Capture(host) for host in ADDRESSES}
+    # The second before the event counts for the peak.
+    pair.watch(1)
+    earlier = {host: len(capture.read().times) for host, capture in captures.items()}
+    began = time.monotonic()
+    with ThreadPoolExecutor(1) as pool:
+        result = pool.submit(event or (lambda _: None), pair)
+        while (seconds := time.monotonic() - began) < 10:
+            # The sockets also queue all other frames.
+            pair.watch(0.1)
+            for capture in captures.values():
+                capture.read()
+    result.result()
+    if ("beta" in pair.holders()) != bool(event):
+        raise Failure("the wrong host is master")
+    text = "; ".join(
+        f"{host} peak {capture.peak()}, mean {(len(capture.times) - earlier[host]) / seconds:.1f}"
+        for host, capture in captures.items()
+    )
+    if any(capture.peak() >= ARP_LIMIT for capture in captures.values()):
+        raise Failure(text)
+    return text
+
+
 CASES = {
     "outage: dead port, keepalived": (KEEPALIVED, outage),
     "outage: dead port, one path": (ONE_PATH, outage),
@@ -131,7 +167,8 @@ CASES = {
     "outage: dead port, heartbeats elsewhere": (CABLE_ONLY, outage),
     "outage: dead port, IPv6": (IPV6, outage),
     "outage: dead port, no own address": (NO_ADDRESS, outage),
-    "outage: dead port, no own address, IPv6": (replace(NO_ADDRESS, is_ipv6=True), outage),
+    "outage: dead port, no own address, IPv6": (replace(NO_ADDRESS, is_ipv6=True, has_router=False), outage),
+    "outage: dead port, second card answers": (Setup(has_shared_switch=True), outage),
     "outage: wrong VLAN with broadcasts": (TWO_PATHS, partial(outage, fault=Pair.misplace)),
     "outage: master only receives": (TWO_PATHS, partial(outage, fault=lambda pair: pair.drop("ingress"))),
     "outage: master only sends": (TWO_PATHS, partial(outage, fault=lambda pair: pair.drop("egress"))),
@@ -156,4 +193,11 @@ CASES = {
     "packets: two paths, track: false": (replace(QUIET, is_tracked=False), packets),
     "packets: two paths": (QUIET, packets),
     "packets: nobody answers": (QUIET, partial(packets, fault=Pair.isolate)),
+    "ARP: quiet, one VIP": (TWO_PATHS, arp_rate),
+    "ARP: quiet, four VIPs": (FOUR_VIPS, arp_rate),
+    "ARP: handover, one VIP": (TWO_PATHS, partial(arp_rate, event=hand_over)),
+    "ARP: handover, four VIPs": (FOUR_VIPS, partial(arp_rate, event=hand_over)),
+    "ARP: power failure, one VIP": (TWO_PATHS, partial(arp_rate, event=lambda pair: pair.switch_off("alpha"))),
+    "ARP: power failure, four VIPs": (FOUR_VIPS, partial(arp_rate, event=lambda pair: pair.switch_off("alpha"))),
+    "ARP: dead port, four VIPs": (FOUR_VIPS, partial(arp_rate, event=Pair.block)),
 }

@@ -2,12 +2,14 @@
 
 import contextlib
 import dataclasses
+import ipaddress
 import itertools
 import json
 import os
 import select
 import signal
 import socket
+import struct
 import subprocess
 import threading
 import time
@@ -20,6 +22,7 @@ CLIENT = "192.0.2.1"
 CABLE = {"alpha": "198.51.100.11", "beta": "198.51.100.12"}
 ECHO_PORT, DISCARD_PORT = 7, 9
 ETH_P_ALL, ARP = 3, b"\x08\x06"
+SO_TIMESTAMPNS, TIMESPEC = 35, struct.Struct("ll")
 # In seconds: between two requests of the client, and until something that must happen counts as missing.
 # Without an announcement, the client's ARP entry can stay wrong for 53 s.
 PAUSE, PATIENCE = 0.02, 60
@@ -32,7 +35,7 @@ nodes: {nodes}
 {heartbeat}
 groups:
   web:
-    virtual-addresses: [{vip}]
+    virtual-addresses: {vips}
     priority: {priorities}
 """
 
@@ -52,6 +55,9 @@ class Setup:
     has_router: bool = False
     has_client: bool = True
     is_tracked: bool = True
+    vips: int = 1
+    # Whether the second network is the same switch, so that each host's second card answers ARP for the first.
+    has_shared_switch: bool = False
 
 
 class Pair(Hosts):
@@ -64,7 +70,7 @@ class Pair(Hosts):
         self.servers, self.answers, self.requests = {}, [], 0
         self.has_ended = threading.Event()
         subprocess.run([options.programs / "baton", "keygen", f"/run/{name}.key"], check=True, capture_output=True)
-        ip(self.namespace("alpha"), f"link add eth1 type veth peer name eth1 netns {self.namespace('beta')}")
+        self.connect_second_cards()
         family = socket.AF_INET6 if setup.is_ipv6 else socket.AF_INET
         for host in ADDRESSES:
             self.configure(host)
@@ -82,6 +88,13 @@ class Pair(Hosts):
             ip(name, f"address add {self.in_family(CLIENT)}/64 dev switch nodad")
         self.client = socket.socket(family, socket.SOCK_DGRAM)
 
+    def connect_second_cards(self):
+        if not self.setup.has_shared_switch:
+            ip(self.namespace("alpha"), f"link add eth1 type veth peer name eth1 netns {self.namespace('beta')}")
+            return
+        for host in ADDRESSES:
+            ip(self.name, f"link add {host}2 up master switch type veth peer name eth1 netns {self.namespace(host)}")
+
     def in_family(self, address):
         return address.replace("192.0.2.", "2001:db8::") if self.setup.is_ipv6 else address
 
@@ -92,7 +105,7 @@ class Pair(Hosts):
         if self.setup.is_ipv6 and self.setup.has_own_address:
             lines.append(f"address add {self.in_family(ADDRESSES[host])}/64 dev eth0 nodad")
         if self.setup.has_router:
-            lines.append(f"route add default via {self.in_family(CLIENT)}")
+            lines.append(f"route add default via {self.in_family(CLIENT)} dev eth0 onlink")
         ip(self.namespace(host), *lines)
 
     def boot(self, host):
@@ -100,14 +113,15 @@ class Pair(Hosts):
             self.start_keepalived(host, "")
             return
         paths = [ADDRESSES if path == "switch" else CABLE for path in self.setup.paths]
-        vip = {"address": f"{self.vip}/{self.prefix}", "interface": "eth0", "track": self.setup.is_tracked}
+        addresses = [f"{ipaddress.ip_address(self.vip) - number}/{self.prefix}" for number in range(self.setup.vips)]
+        vips = [{"address": address, "interface": "eth0", "track": self.setup.is_tracked} for address in addresses]
         text = BATON.format(
             host=host,
             name=self.name,
             nodes=json.dumps({node: {"addresses": [self.in_family(path[node]) for path in paths]} for node in CABLE}),
             # A stall of a busy machine must not count as a move.
             heartbeat="heartbeat: { timeout: 3s }" if self.options.short else "",
-            vip=json.dumps(vip),
+            vips=json.dumps(vips),
             priorities=json.dumps(PRIORITIES),
         )
         file = self.folder(host) / "baton.yaml"
@@ -227,12 +241,12 @@ class Pair(Hosts):
         threading.Thread(target=repeat, daemon=True).start()
 
     def switch_off(self, host="beta"):
-        ip(self.namespace(host), "link set eth0 down", "link set eth1 down")
         # A guardian that still ran would replace the agent.
         for order in (signal.SIGSTOP, signal.SIGKILL):
             for pid in namespaces.pids(self.namespace(host)):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, order)
+        ip(self.namespace(host), "link set eth0 down", "link set eth1 down")
 
     def switch_client_off(self):
         ip(self.name, "address flush dev switch")
@@ -243,17 +257,25 @@ class Capture:
 
     def __init__(self, host):
         self.announcements = self.others = 0
+        self.times = []
         self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+        self.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
         self.socket.bind((host, ETH_P_ALL))
 
     def read(self):
         while select.select([self.socket], [], [], 0)[0]:
-            frame, (_, _, direction, *_) = self.socket.recvfrom(64)
+            frame, extras, _, (_, _, direction, *_) = self.socket.recvmsg(64, socket.CMSG_SPACE(TIMESPEC.size))
             if frame[12:14] == ARP and direction != socket.PACKET_OUTGOING:
                 is_gratuitous = frame[28:32] == frame[38:42]
                 self.announcements += is_gratuitous
                 self.others += not is_gratuitous
+                seconds, nanoseconds = TIMESPEC.unpack(extras[0][2])
+                self.times.append(seconds + nanoseconds / 1e9)
         return self
+
+    def peak(self):
+        """The most frames in any second."""
+        return max((sum(start <= moment < start + 1 for moment in self.times) for start in self.times), default=0)
 
 
 def send(sender, data, destination):
