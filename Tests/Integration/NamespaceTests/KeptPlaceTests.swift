@@ -60,7 +60,8 @@ struct KeptPlaceTests {
       try pair.waitUntilSettled(master: pair.alpha)
       try pair.exchange(3)
       for host in pair.hosts { #expect(try #require(pair.status(of: host)).timeout.causeKind != .silence) }
-      #expect(!countsFrames())
+      // The check of the VIP has such a socket too, for a moment.
+      try pair.wait(for: "beta to stop counting", atMost: .seconds(1)) { !countsFrames() }
     }
   }
 
