@@ -29,7 +29,9 @@ extension SmallCluster {
   }
 
   /// Returns for how many seconds a failure on the first node does not count, and lets the service recover.
-  fileprivate mutating func grace(of names: [String] = ["http"], isReported: Bool = false) -> Int {
+  ///
+  /// - Parameter outage: How many seconds the failure lasts at least.
+  fileprivate mutating func grace(of names: [String] = ["http"], outage: Int = 0, isReported: Bool = false) -> Int {
     find(.refused, names, isReported: isReported)
     run(for: .milliseconds(500))
     var seconds = 0
@@ -37,6 +39,7 @@ extension SmallCluster {
       run(for: .seconds(1))
       seconds += 1
     }
+    run(for: .seconds(max(outage - seconds, 0)))
     find(.passed(.zero), names, isReported: isReported)
     run(for: .seconds(1))
     return seconds
@@ -45,10 +48,11 @@ extension SmallCluster {
   fileprivate mutating func graceAfterHook(
     _ end: HookProgress = .succeeded,
     of names: [String] = ["http"],
+    outage: Int = 0,
     isReported: Bool = false
   ) -> Int {
     runHook(end)
-    return grace(of: names, isReported: isReported)
+    return grace(of: names, outage: outage, isReported: isReported)
   }
 
   private mutating func find(_ outcome: ProbeOutcome, _ names: [String], isReported: Bool) {
@@ -67,8 +71,14 @@ extension SmallCluster {
   @Test(arguments: [["http"], ["http", "load"]])
   func `each failure that outlasts its grace doubles the next, up to ten minutes`(probes: [String]) throws {
     var cluster = try pair()
-    let graces = (0..<8).map { _ in cluster.graceAfterHook(of: probes) }
-    #expect(graces == [3, 30, 60, 120, 240, 480, 600, 600])
+    let graces = (0..<8).map { _ in cluster.graceAfterHook(of: probes, outage: 700) }
+    #expect(graces == [3, 30, 60, 120, 240, 480, 600, 3])
+  }
+
+  @Test func `a service that recovers whenever its failure counts is waited for once, until it takes longer`() throws {
+    var cluster = try pair()
+    let graces = [0, 0, 0, 0, 40, 0, 0].map { cluster.graceAfterHook(outage: $0) }
+    #expect(graces == [3, 30, 3, 3, 3, 60, 3])
   }
 
   @Test func `a restart that fits into the grace leaves it as it is`() throws {
@@ -115,7 +125,7 @@ extension SmallCluster {
 
   @Test func `so does a failure that only a peer finds`() throws {
     var cluster = try pair { $0.probes[0].peers = .either }
-    let graces = (0..<3).map { _ in cluster.graceAfterHook(isReported: true) }
+    let graces = (0..<3).map { _ in cluster.graceAfterHook(outage: 40, isReported: true) }
     #expect(graces == [15, 30, 60])
   }
 

@@ -1,5 +1,7 @@
 // A failure that outlasts a hook's grace changes the group's state, which runs the next hook, which restarts the service
 // again. Each round of that cycle doubles the grace, so it ends however the hooks and nodes are arranged.
+// A service that fails because it has the VIP outlasts any grace, so the doubling ends once the grace has covered the
+// longest outage that the node has seen without an extension.
 // Docs/Design/Election.md#a-hook-that-restarts-the-service
 
 import Base
@@ -16,7 +18,11 @@ struct GraceExtension: Hashable, Codable, Sendable {
     var end: Instant? { length > .zero ? since + length : nil }
   }
 
-  private var length: Duration = .zero
+  /// The longest failure that has outlasted the usual grace, and the start of those that have not ended, by probe.
+  private var outage: Duration = .zero
+  private var openOutages: [String: Instant] = [:]
+  /// The longest extension that a failure has outlasted.
+  private var tried: Duration = .zero
   private var lastOverrun: Instant?
   private var memory: Duration = .zero
 
@@ -29,13 +35,30 @@ struct GraceExtension: Hashable, Codable, Sendable {
     memory = Duration.seconds(3600) + settings.preemptDelay + holdDown
   }
 
-  func time(at now: Instant) -> Duration { lastOverrun.map { now < $0 + memory } == true ? length : .zero }
+  func time(at now: Instant) -> Duration {
+    guard remembers(at: now), tried < min(outage, Self.longest) else { return .zero }
+    return min(max(tried * 2, Self.shortest), Self.longest)
+  }
+
+  private func remembers(at now: Instant) -> Bool { lastOverrun.map { now < $0 + memory } ?? false }
 
   func grant(since: Instant) -> Grant { Grant(since: since, length: time(at: since)) }
 
-  /// Records that a failure has outlasted its grace. Several probes that fail for one restart double it only once.
-  mutating func noteOverrun(of grant: Grant, at now: Instant) {
-    length = min(max(time(at: now), grant.length * 2, Self.shortest), Self.longest)
+  /// Records that a probe's failure has outlasted its grace.
+  mutating func noteOverrun(of grant: Grant, by name: String, at now: Instant) {
+    if !remembers(at: now) { (outage, tried) = (.zero, .zero) }
     lastOverrun = now
+    tried = max(tried, grant.length)
+    if grant.length == .zero { openOutages[name] = grant.since }
+  }
+
+  /// Measures the outages that have ended.
+  mutating func review(_ health: GroupHealth, at now: Instant) {
+    for (name, since) in openOutages {
+      let probe: GroupHealth.Probe? = health.index(of: name).map { health.probes[$0] }
+      guard probe?.state != .failing, probe?.judgement.state != .failing else { continue }
+      outage = max(outage, now - since)
+      openOutages[name] = nil
+    }
   }
 }

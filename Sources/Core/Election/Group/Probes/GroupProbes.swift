@@ -80,6 +80,7 @@ struct GroupProbes: Hashable, Codable, Sendable {
   /// Runs after each evaluation of the group, to update the failures that do not count yet and the rechecks.
   mutating func review(of group: WireID, isBackup: Bool, _ peers: PeerTable, _ pass: inout Pass) {
     if reprieves.awaitsHooks { reprieves.review(of: group, health, &pass) }
+    reprieves.extended.review(health, at: pass.now)
     recheck.review(health, &pass)
     recheck.answerMaster(of: group, isBackup: isBackup, health, peers, &pass)
   }

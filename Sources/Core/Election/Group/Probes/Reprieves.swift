@@ -17,7 +17,7 @@ struct Reprieves: Hashable, Codable, Sendable {
   private var probes: [String: Reprieve] = [:]
   /// The period in which failures that peers report are ignored because of a hook; nil if none is being ignored.
   private var reported: Report?
-  private(set) var extended = GraceExtension()
+  var extended = GraceExtension()
   /// The extension that each probe's latest failure has got, if a hook may have caused it and it has not counted yet.
   private var grants: [String: GraceExtension.Grant] = [:]
 
@@ -68,7 +68,7 @@ struct Reprieves: Hashable, Codable, Sendable {
   mutating func follow(_ probe: GroupHealth.Probe, at now: Instant) {
     let name: String = probe.specification.name
     if probe.judgement.state == .failing, let grant = grants.removeValue(forKey: name) {
-      extended.noteOverrun(of: grant, at: now)
+      extended.noteOverrun(of: grant, by: name, at: now)
     }
     if probe.judgement.state != .passing || probe.judgement.streak == 0 {
       probes[name] = nil
@@ -89,7 +89,7 @@ struct Reprieves: Hashable, Codable, Sendable {
     if let end, context.now < end { return .pending }
     // With `both`, a report does nothing unless this node's own probe has outlasted the grace too.
     if let grant = report.grant, probe.peers == .either, probe.consequence != .ignore {
-      extended.noteOverrun(of: grant, at: context.now)
+      extended.noteOverrun(of: grant, by: probe.name, at: context.now)
     }
     return .over
   }
