@@ -188,8 +188,10 @@ final class VIPCheck: HostService {
   /// Returns whether the round may be sent now, and sets the timer if not.
   private func hasRoom(for round: ReachRound, at now: Instant, _ driver: NodeDriver) -> Bool {
     sent.removeAll { now - $0 >= Self.window }
-    guard let oldest = sent.first, sent.count + round.questions.count > Self.mostFrames else { return true }
-    wake(in: oldest + Self.window - now, driver)
+    let frames: Int = round.questions.count { $0.target.family == .v4 }
+    let fitsHost: Bool = frames == 0 || kernel.arp.hasRoom(for: .question, frames: frames, at: now)
+    if fitsHost, sent.count + round.questions.count <= Self.mostFrames { return true }
+    wake(in: .milliseconds(50), driver)
     return false
   }
 

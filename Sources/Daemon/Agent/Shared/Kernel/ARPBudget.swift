@@ -39,12 +39,12 @@ final class ARPBudget: Sendable {
   func configure(vips: Int) { state.withLock { $0.limit = vips <= Self.mostVIPs ? 11 - vips : nil } }
 
   /// Neither kind gets the whole budget, so that it cannot starve the other.
-  func hasRoom(for kind: Kind, at now: Instant) -> Bool {
+  func hasRoom(for kind: Kind, frames: Int = 1, at now: Instant) -> Bool {
     state.withLock { (state: inout State) -> Bool in
       guard let limit = state.limit else { return true }
       state.expire(at: now)
       let alike: Int = state.sent.count { $0.kind == kind }
-      return state.sent.count < limit && alike < limit - 1
+      return state.sent.count + frames <= limit && alike + frames < limit
     }
   }
 
