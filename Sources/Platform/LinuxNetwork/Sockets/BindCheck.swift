@@ -35,7 +35,10 @@ package struct BindCheck: Sendable {
     let vips: Set<IPAddress> = Set(guardedVIPs(of: group))
     let probed: [ListenerWatch] = Self.standingProbes(of: group).compactMap(\.kind.localSocket)
     for transport in [ListenerWatch.Transport.tcp, .udp] {
+      // A service may bind thousands of VIPs, and the verdict depends only on the port.
+      var ports: Set<UInt16> = []
       for socket in sockets(transport) where socket.bindsFreely == false && vips.contains(socket.address) {
+        guard ports.insert(socket.port).inserted else { continue }
         let isProbed: Bool = probed.contains { $0.port == socket.port && $0.transport == transport }
         let mayBeClient: Bool = transport == .udp && socket.port >= Self.firstEphemeralPort
         guard isProbed || !Self.mayStartService(group) && !mayBeClient else { continue }

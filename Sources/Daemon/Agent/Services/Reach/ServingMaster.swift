@@ -23,7 +23,7 @@ struct ServingMaster {
     let node: Int? = status.records.firstIndex { $0?.state == .master }
     self.node = node
     if let node, let record = status.records[node] {
-      guard !record.isFenced, record.lacking == 0 else { return nil }
+      guard !record.isFenced, !record.isArriving, record.lacking == 0 else { return nil }
       let settings: NodeSettings = driver.settings.nodes[node]
       (id, term, addresses) = (WireID(name: settings.name), record.term, settings.boundAddresses)
     } else {

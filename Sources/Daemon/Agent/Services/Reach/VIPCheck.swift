@@ -189,7 +189,8 @@ final class VIPCheck: HostService {
   private func hasRoom(for round: ReachRound, at now: Instant, _ driver: NodeDriver) -> Bool {
     sent.removeAll { now - $0 >= Self.window }
     let frames: Int = round.questions.count { $0.target.family == .v4 }
-    let fitsHost: Bool = frames == 0 || kernel.arp.hasRoom(for: .question, frames: frames, at: now)
+    // Room for two frames suffices. The checks of several links never leave more, and the switch's limit has the rest.
+    let fitsHost: Bool = frames == 0 || kernel.arp.hasRoom(for: .question, frames: min(frames, 2), at: now)
     if fitsHost, sent.count + round.questions.count <= Self.mostFrames { return true }
     wake(in: .milliseconds(50), driver)
     return false
