@@ -70,6 +70,16 @@ struct ReachJudgeTests {
     #expect(judge.doubts.isEmpty)
   }
 
+  @Test func `findings take turns`() {
+    var judge = self.judge(after: "oo")
+    let mail = Self.subject("mail", 101)
+    judge.note(mail, isAnswered: false, at: Self.start + .seconds(1))
+    for _ in 0..<2 { judge.compare(mail, isAnswered: false, isControlAnswered: true) }
+    #expect(judge.findings.map(\.subject) == [web, mail])
+    judge.note(web, isAnswered: false, at: Self.start + .seconds(2))
+    #expect(judge.findings.map(\.subject) == [mail, web])
+  }
+
   @Test func `comparisons of different terms do not add up`() {
     var judge = self.judge(after: "o")
     let moved = Self.subject("web", 100, term: 2)

@@ -49,7 +49,7 @@ struct UnreachableVIPTests {
       #expect(try pair.baton(pair.alpha, "report").output.contains("web: at least "))
 
       try pair.unfilter()
-      #expect(try pair.baton(pair.alpha, "handover", "web", "--to", "beta", "--wait").status == 0)
+      #expect(try pair.diagnose(on: pair.beta).status == 0)
       try pair.wait(for: "both to be healthy") { titles(pair) == ["Healthy", "Healthy"] }
       pair.expectSameMaster(since: mark)
     }

@@ -276,7 +276,8 @@ struct AvailabilityReportTests {
     let report = try report([[beta[0], period, outage("2", began: 272, lasted: 5, notedAgo: 267)]])
     #expect(report.uncertainSeconds == 28)
     #expect(report.unservedSeconds == 5)
-    #expect(availabilityText(report, on: Canvas()).prefix { $0 != "\n" }.contains("down for another 28 s"))
+    let headline = availabilityText(report, on: Canvas()).prefix { $0 != "\n" }
+    #expect(headline.hasPrefix("web: at least 96.7 % available") && headline.contains("not counting 28 s"))
   }
 
   @Test func `an old journal tells how long a weighted probe failed on the master`() throws {

@@ -21,6 +21,8 @@ struct ReachJudge {
     /// The master's own address on the VIP's link; nil while it is unknown.
     var control: IPAddress?
     var isFinding: Bool = false
+    /// When the VIP last had its turn.
+    fileprivate var askedAt: Instant
     /// How many comparisons are still needed to make or to renew the finding.
     fileprivate var needed: Int = ReachJudge.comparisons
     /// The comparisons in a row in which neither address has answered.
@@ -32,7 +34,8 @@ struct ReachJudge {
   private static let comparisons: Int = 2
   private static let mostBlind: Int = 3
 
-  var findings: [Doubt] { doubts.values.filter(\.isFinding) }
+  /// The finding that has waited longest for its turn comes first.
+  var findings: [Doubt] { doubts.values.filter(\.isFinding).sorted { $0.askedAt < $1.askedAt } }
 
   /// Returns the oldest doubt that needs a comparison, of one group or of any.
   func undecided(in group: WireID? = nil) -> Doubt? {
@@ -42,11 +45,11 @@ struct ReachJudge {
   /// Takes the result of a single question for a VIP.
   mutating func note(_ subject: ReachSubject, isAnswered: Bool, at time: Instant) {
     guard var doubt = doubts[subject.group] else {
-      if !isAnswered { doubts[subject.group] = Doubt(subject: subject, since: time) }
+      if !isAnswered { doubts[subject.group] = Doubt(subject: subject, since: time, askedAt: time) }
       return
     }
     guard doubt.subject == subject else { return }
-    doubt.needed = max(doubt.needed, 1)
+    (doubt.needed, doubt.askedAt) = (max(doubt.needed, 1), time)
     doubts[subject.group] = isAnswered ? nil : doubt
   }
 

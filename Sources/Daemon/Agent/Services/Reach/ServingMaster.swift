@@ -23,7 +23,7 @@ struct ServingMaster {
     let node: Int? = status.records.firstIndex { $0?.state == .master }
     self.node = node
     if let node, let record = status.records[node] {
-      guard !record.isFenced, !record.isArriving, record.lacking == 0 else { return nil }
+      guard !record.isFenced, record.lacking == 0 else { return nil }
       let settings: NodeSettings = driver.settings.nodes[node]
       (id, term, addresses) = (WireID(name: settings.name), record.term, settings.boundAddresses)
     } else {
@@ -35,9 +35,13 @@ struct ServingMaster {
   /// Since when this node has been in its state.
   var standbySince: Instant { status.since }
 
-  /// Returns nil for a VIP that the master's configuration lacks.
+  /// Whether the master has yet to add or announce its VIPs.
+  var isArriving: Bool { node.flatMap { status.records[$0] }?.isArriving == true }
+
+  /// Returns nil for a VIP that the master's configuration lacks, or that it may not have added yet.
   func subject(_ vip: VirtualAddress, of group: WireID) -> ReachSubject? {
-    status.unserved.contains(vip.address) ? nil : ReachSubject(group: group, vip: vip, master: id, term: term)
+    guard !isArriving, !status.unserved.contains(vip.address) else { return nil }
+    return ReachSubject(group: group, vip: vip, master: id, term: term)
   }
 
   /// The own address of a master that cannot be asked for it. A router might answer for one of another subnet.

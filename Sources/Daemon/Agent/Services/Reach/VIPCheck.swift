@@ -47,6 +47,7 @@ final class VIPCheck: HostService {
   /// The most frames within `window`. Switches limit the ARP frames of a port, and count the master's replies too.
   private static let mostFrames: Int = 4
   private static let window: Duration = .milliseconds(1_050)
+  private static let retry: Duration = .milliseconds(50)
 
   init(_ kernel: Kernel, _ pinger: VIPPinger) { (self.kernel, self.pinger) = (kernel, pinger) }
 
@@ -126,15 +127,25 @@ final class VIPCheck: HostService {
     // The standbys share the frames, since the master replies to all of them.
     let share: Int = max(Self.mostFrames / max(driver.settings.nodes.count { !$0.isWitness } - 1, 1), 1)
     let count: Int = min(share, Self.mostFrames - (request?.asked.count ?? 0))
+    // Findings go first, so that a repair shows soon however many groups there are.
+    let found: [ReachSubject] = judge.findings.map(\.subject).filter { (subject: ReachSubject) -> Bool in
+      request.map { $0.group ?? subject.group == subject.group && !$0.asked.contains(subject.vip) } ?? true
+    }
+    var subjects = Array(found.prefix(request == nil ? 1 : count))
     var masters: [WireID: ServingMaster?] = [:]
     var next: VIPTurns = turns
-    let subjects: [ReachSubject] = next.take(count, of: request?.group, isThorough: request != nil) { group, inTurn in
+    let first = Set(subjects.map(\.group))
+    subjects += next.take(count - subjects.count, of: request?.group, isThorough: request != nil) { group, inTurn in
       if masters[group] == nil { masters.updateValue(ServingMaster(of: group, driver), forKey: group) }
-      guard let master = masters[group] ?? nil else { return nil }
+      guard let master = masters[group] ?? nil, !first.contains(group) else { return nil }
       let vip: VirtualAddress = judge.doubts[group]?.subject.vip ?? inTurn
       // Right after a move, the new master needs its frames for announcements.
       let isWanted: Bool = request.map { !$0.asked.contains(vip) } ?? (now - master.standbySince >= Self.period)
       return isWanted ? subject(vip, of: group, master) : nil
+    }
+    // A request follows a move at once, and must not succeed because there was nothing to ask for yet.
+    if request != nil, masters.values.contains(where: { $0?.isArriving == true }) {
+      return wake(in: Self.retry, driver)
     }
     let round = ReachRound(questions: subjects.compactMap { question(for: $0.vip) }, pings: request?.pings == true)
     guard hasRoom(for: round, at: now, driver) else { return }
@@ -148,7 +159,7 @@ final class VIPCheck: HostService {
         }
       }
     }
-    ask(round, at: now, driver) { [self] answers in
+    ask(round, at: now, driver) { [self, subjects] answers in
       for subject in subjects {
         judge.note(subject, isAnswered: answers.resolved[subject.vip.address] != nil, at: answers.sentAt)
         findControl(for: subject, driver)
@@ -192,7 +203,7 @@ final class VIPCheck: HostService {
     // Room for two frames suffices. The checks of several links never leave more, and the switch's limit has the rest.
     let fitsHost: Bool = frames == 0 || kernel.arp.hasRoom(for: .question, frames: min(frames, 2), at: now)
     if fitsHost, sent.count + round.questions.count <= Self.mostFrames { return true }
-    wake(in: .milliseconds(50), driver)
+    wake(in: Self.retry, driver)
     return false
   }
 
