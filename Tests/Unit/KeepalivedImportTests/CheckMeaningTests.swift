@@ -52,7 +52,7 @@ private func `a check that stopped keepalived fails instead`(stop: String) throw
 )
 private func `a script beside the file is read`(text: String, remark: String?) throws {
   let pair = try ImportedPair(script: "/etc/keepalived/up.sh", scripts: ["lb1/up.sh": text, "lb2/up.sh": text])
-  #expect(remark.map(pair.says) ?? pair.remarks.isEmpty)
+  #expect(remark.map(pair.says) ?? pair.remarks.allSatisfy { $0.contains("`#!`") })
 }
 
 @Test(arguments: [
@@ -72,8 +72,21 @@ private func `a script is read wherever it lies and however it is started`(comma
   ("/bin/grep -q up /etc/keepalived/state", false), ("/bin/grep -q up /run/state", false),
 ])
 private func `a command mentions keepalived by more than a file name`(command: String, isReported: Bool) throws {
-  let pair = try ImportedPair(script: command, scripts: ["/opt/keepalived.sh": "true", "/run/state": "keepalived"])
+  let pair = try ImportedPair(
+    script: command,
+    scripts: ["/opt/keepalived.sh": "#!/bin/sh", "/run/state": "keepalived"]
+  )
   #expect(pair.says("keepalived") == isReported)
+}
+
+@Test(arguments: [
+  ("/opt/up", "\n#!/bin/sh", true), ("/opt/up -q", "true", true), ("/opt/up", "#!/bin/sh", false),
+  ("/bin/sh /opt/up", "true", false), ("/opt/up", "\u{7f}ELF\0", false),
+])
+private func `a script that keepalived may never have run is named`(command: String, text: String, isNamed: Bool) throws
+{
+  #expect(try ImportedPair(script: command, scripts: ["/opt/up": text]).says("`#!`") == isNamed)
+  #expect(try ImportedPair("notify \"\(command)\"", scripts: ["/opt/up": text]).says("`#!`") == isNamed)
 }
 
 @Test func `a script that is not at hand is named`() throws {

@@ -13,7 +13,7 @@ enum Shebang {
   case absent
   case broken(String)
 
-  /// The interpreter of text without `#!`, as in shells, execvp(3) and keepalived.
+  /// The interpreter of text without `#!`, as in execvp(3), and in keepalived with libmagic.
   static let defaultInterpreter: String = "/bin/sh"
 
   init(of path: String) {

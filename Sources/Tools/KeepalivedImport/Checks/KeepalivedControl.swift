@@ -60,11 +60,22 @@ enum KeepalivedControl {
     }.joined(separator: " ")
     var found: [Finding] = [finding(in: line, of: nil, use)].compactMap(\.self)
     found += scripts.compactMap { finding(in: $0.text, of: $0.path, use) }
+    found += scripts.compactMap { lackOfInterpreter(in: $0, use) }
     guard use.isSuspect, isIncomplete else { return found }
     let text: String =
       "the script was not found here; if it fails over by stopping keepalived, that causes no failover under Baton"
     let advice: String = "copy it beside the host's keepalived.conf and import again, or look yourself"
     return found + [Finding(.warning, at: use.place, text, advice: advice)]
+  }
+
+  /// keepalived gives such a script to a shell only if it was built with libmagic. Otherwise it takes the failed
+  /// execve(2) for success, so the script may never have run.
+  private static func lackOfInterpreter(in script: ScriptReader.Script, _ use: Use) -> Finding? {
+    guard !script.text.hasPrefix("#!"), use.command.starts(with: Program.command([script.path])) else { return nil }
+    let text: String =
+      "\(quoted(script.path)) does not begin with `#!`, so Baton runs it by /bin/sh; "
+      + "a keepalived without libmagic, such as Debian's, never ran it"
+    return Finding(.warning, at: use.place, text, advice: "check that it does what you expect")
   }
 
   /// - Parameter script: The path of the script that has this text; nil for the command itself.
