@@ -57,13 +57,15 @@ package struct OutageLedger {
     if outcome.isSuccess {
       if !symptoms.firstFailures.isEmpty, symptoms.firstFailures.removeValue(forKey: probe) != nil {
         recoveries[probe] = now
+        return isUncertain(probe.group) && !isFailing(probe.group)
       }
-    } else if symptoms.firstFailures[probe] == nil {
-      let isTimeout: Bool = if case .timeout = outcome { true } else { false }
-      symptoms.firstFailures[probe] = (now, isTimeout)
-      return recoveries.removeValue(forKey: probe) != nil
+      return false
     }
-    return false
+    // An excused failure brings no new verdict, however long it lasts.
+    guard symptoms.firstFailures[probe] == nil else { return isServing(probe.group) }
+    let isTimeout: Bool = if case .timeout = outcome { true } else { false }
+    symptoms.firstFailures[probe] = (now, isTimeout)
+    return recoveries.removeValue(forKey: probe) != nil
   }
 
   /// Takes the links that get no answers.
@@ -259,6 +261,11 @@ package struct OutageLedger {
   /// Whether this node holds a group whose service fails here, or that has no route.
   package func isFailing(_ group: String) -> Bool {
     if case .here? = standings[group]?.holder { standings[group]?.outage != nil } else { false }
+  }
+
+  /// Whether this node holds a group, and has recorded no trouble of it.
+  private func isServing(_ group: String) -> Bool {
+    if case .here? = standings[group]?.holder { !isFailing(group) && !isUncertain(group) } else { false }
   }
 
   /// Whether this node has recorded that a group's clients may not be served.

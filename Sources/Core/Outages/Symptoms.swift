@@ -56,6 +56,10 @@ struct Symptoms {
         return (since, OutageCause(.software, "weighted probe \(name) fails on master \(node)"))
       }
     }
+    for probe in health.probes where probe.isExcused {
+      guard let since = start(of: probe.specification, in: group) else { continue }
+      return (since, OutageCause(.software, "probe \(probe.specification.name) fails on master \(node), but is excused"))
+    }
     return nil
   }
 
@@ -63,5 +67,13 @@ struct Symptoms {
   private func start(of probe: ProbeSpecification, in group: String) -> Instant? {
     guard let first = firstFailures[ProbeName(group: group, probe: probe.name)] else { return nil }
     return first.isTimeout ? first.time - probe.timeout : first.time
+  }
+}
+
+extension GroupHealth.Probe {
+  /// Whether the service has failed for long enough to count, and only a hook's grace or `debounce` keeps it passing.
+  fileprivate var isExcused: Bool {
+    state == .passing && judgement.streak >= specification.fall && specification.kind.testsService
+      && specification.consequence != .ignore
   }
 }

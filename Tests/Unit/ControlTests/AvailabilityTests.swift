@@ -277,7 +277,7 @@ struct AvailabilityReportTests {
     #expect(report.uncertainSeconds == 28)
     #expect(report.unservedSeconds == 5)
     let headline = availabilityText(report, on: Canvas()).prefix { $0 != "\n" }
-    #expect(headline.hasPrefix("web: at least 96.7 % available") && headline.contains("not counting 28 s"))
+    #expect(headline.hasPrefix("web: at least 96.7 % available") && headline.contains("down for 28 s"))
   }
 
   @Test func `an old journal tells how long a weighted probe failed on the master`() throws {

@@ -48,7 +48,7 @@ struct OutageLedgerTests {
       )
     }
 
-    mutating func attempt(_ outcome: ProbeOutcome, isFull: Bool = false, at time: Int64) {
+    mutating func attempt(_ outcome: ProbeOutcome, isFull: Bool = false, isExcused: Bool = false, at time: Int64) {
       var result = ProbeResult(outcome: outcome)
       result.isFull = isFull
       let now = Instant(nanoseconds: time * 1_000_000)
@@ -56,7 +56,7 @@ struct OutageLedgerTests {
       if ledger.note(result, of: ProbeName(group: "web", probe: "app"), at: now) {
         ledger.review("web", { _ in former }, at: now)
       }
-      guard health.record(result, at: 0, now: .milliseconds(time)) != nil else { return }
+      guard health.record(result, at: 0, now: .milliseconds(time), isExcused: isExcused) != nil else { return }
       note(.group("web", .probeChanged(probe: "app", of: nil, isPassing: outcome.isSuccess, detail: "")), at: time)
     }
 
@@ -167,6 +167,16 @@ struct OutageLedgerTests {
     stage.release(.givenUp(.degraded), at: 3500)
     #expect(stage.found == [[1000, -1], [1000, 2500]])
     #expect(stage.ledger.found.map(\.isUncertain) == [true, true])
+  }
+
+  @Test(arguments: [(2, []), (8, [[1000, -1], [1000, 8000]])] as [(Int64, [[Int64]])])
+  func `an excused failure that outlasts fall is uncertain until the service answers`(count: Int64, found: [[Int64]]) {
+    var stage = Stage()
+    stage.take(at: 10)
+    for second in 1...count { stage.attempt(.refused, isExcused: true, at: second * 1000) }
+    stage.attempt(.passed(.zero), at: (count + 1) * 1000)
+    #expect(stage.found == found)
+    #expect(stage.ledger.found.allSatisfy { $0.isUncertain })
   }
 
   @Test func `a failure that turns out to be shared is uncertain instead of an outage`() {

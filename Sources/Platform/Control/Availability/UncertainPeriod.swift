@@ -54,6 +54,6 @@ extension AvailabilityReport {
   /// The qualification that follows the percentage; empty if all of the uptime is certain.
   package var reservation: String {
     guard worstCase != nil, let seconds = uncertainSeconds else { return "" }
-    return ", not counting \(Duration.seconds(seconds).readable) in which it may have been down"
+    return ", and it may have been down for \(Duration.seconds(seconds).readable) of that time"
   }
 }
