@@ -11,7 +11,7 @@ struct Handover: ParsableCommand {
       Asks the group's master to hand over to NODE, and waits for the result. Without --to, the group moves to this \
       node, or to the best standby if this node is master. If the target is not ready, the master keeps the group and \
       the reason is printed. Failback is then suspended until a handover to the first-ranked node, a change of the \
-      priorities, or a stop or failure of the new master. Needs root.
+      priorities, or a failure of the new master; a brief restart of it usually keeps the order. Needs root.
       """
   )
 
@@ -25,7 +25,7 @@ struct Handover: ParsableCommand {
   )
   var node: String?
 
-  @Flag(help: "Return when the old master has drained its connections, and the VIPs have moved and answer.")
+  @Flag(help: "Return when connections have drained and the VIPs have moved; fail if one is found unreachable.")
   var wait: Bool = false
 
   @Flag(
