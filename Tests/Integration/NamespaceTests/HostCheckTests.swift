@@ -88,6 +88,18 @@ extension BatonTests {
       }
     }
 
+    @Test(arguments: [("all", nil, false), ("eth0", 7, false), ("all", 7, true)] as [(String, Int?, Bool)])
+    func `arp_ignore 2 for all interfaces silences a virtual MAC`(scope: String, router: Int?, warns: Bool) throws {
+      try Cluster.inLab { pair in
+        var plan = DaemonPlan()
+        plan.virtualRouter = router
+        try pair.write(plan, on: pair.alpha)
+        let setting = "net.ipv4.conf.\(scope).arp_ignore=2"
+        _ = try Tool.run(["ip", "netns", "exec", pair.alpha.namespace, "sysctl", "-qw", setting])
+        #expect(try pair.check(on: pair.alpha).output.contains("`arp_ignore` is 2") == warns)
+      }
+    }
+
     private func hazards(_ pair: Cluster<DaemonPlan>, asking addresses: String...) throws -> [Substring] {
       let command = [BatonTests.programs + "/baton", "hazards", pair.configurationPath(on: pair.alpha)] + addresses
       return try Tool.run(["ip", "netns", "exec", pair.alpha.namespace] + command).split(separator: "\n")

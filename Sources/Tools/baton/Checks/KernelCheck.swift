@@ -87,8 +87,12 @@ extension HostCheck {
     groups.filter { $0.supports(.announce) }.flatMap { group in
       group.virtualAddresses.filter { $0.address.family == .v4 }.compactMap { virtual -> Diagnostic? in
         let own = network.interfaces[virtual.interface] ?? []
+        // The interface of a virtual MAC has the VIP without its subnet, and only `all` overrides its setting.
         if let ignore = setting("arp_ignore", virtual.interface),
-          ignore.value == 8 || ignore.value == 2 && !own.contains(where: { $0.spans(virtual.address) })
+          ignore.value == 8
+            || ignore.value == 2
+              && (group.delivery.virtualMAC != nil && ignore.scope == "all"
+                || !own.contains(where: { $0.spans(virtual.address) }))
         {
           return warning(
             at: virtual.address,
