@@ -48,6 +48,8 @@ import Testing
     }
     #expect(queue.isEmpty)
     #expect(Set(frames).count == 3 * count)
+    let firstSecond = times.count { $0 <= 1000 }
+    #expect(firstSecond + count + 5 < 15)
     #expect(frames.prefix(count).map(\.address) == vips(count))
     let longestPause = zip(questions, questions.dropFirst()).map { $1 - $0 }.max() ?? .max
     #expect(longestPause <= 1200)

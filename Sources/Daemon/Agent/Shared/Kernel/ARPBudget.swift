@@ -38,13 +38,18 @@ final class ARPBudget: Sendable {
   /// Of 14 frames, one for each VIP and three more are left for the kernel's replies and for gateway probes.
   func configure(vips: Int) { state.withLock { $0.limit = vips <= Self.mostVIPs ? 11 - vips : nil } }
 
-  /// Neither kind gets the whole budget, so that it cannot starve the other.
+  /// Neither kind gets the whole budget, so that it cannot starve the other. Announcements leave more of it unused,
+  /// because after a move the peers and the kernel's neighbour table all ask at once.
   func hasRoom(for kind: Kind, frames: Int = 1, at now: Instant) -> Bool {
     state.withLock { (state: inout State) -> Bool in
       guard let limit = state.limit else { return true }
       state.expire(at: now)
-      let alike: Int = state.sent.count { $0.kind == kind }
-      return state.sent.count + frames <= limit && alike + frames < limit
+      let announcements: Int = state.sent.count { $0.kind == .announcement }
+      let total: Int = state.sent.count + frames
+      switch kind {
+      case .announcement: return total <= limit && announcements + frames <= limit - 3
+      case .question: return total <= limit - (announcements > 0 ? 2 : 1)
+      }
     }
   }
 
