@@ -1,5 +1,8 @@
 // The matches and targets of iptables. Both of its backends pass them as the structs of linux/netfilter/xt_*.h.
 
+import Base
+import System
+
 struct IptablesExtension {
   let name: String
   let revision: UInt8
@@ -35,6 +38,37 @@ struct IptablesExtension {
     case "CT", "NOTRACK": packet.state == nil ? nil : .change
     default: .change
     }
+  }
+
+  var isDNAT: Bool { name == "DNAT" }
+
+  /// The destination ports that this match names, and the first of each range.
+  var destinationPorts: [UInt16] {
+    switch name {
+    case "tcp", "udp": [number(at: 4)].compactMap(\.self)
+    case "multiport" where revision == 1:
+      (0..<Int(min(byte(at: 1) ?? 0, 15))).filter { $0 == 0 || byte(at: 31 + $0) == 0 }.compactMap {
+        number(at: 2 + $0 * 2)
+      }
+    default: []
+    }
+  }
+
+  /// Where a DNAT target sends a packet. Its data is `nf_nat_ipv4_multi_range_compat` in revision 0, and later
+  /// `nf_nat_range` or `nf_nat_range2`.
+  func destination(of packet: TrialPacket) -> Endpoint? {
+    let (mapsAddress, mapsPort, shiftsPort): (UInt32, UInt32, UInt32) = (1, 2, 32)
+    let (start, ports): (Int, Int) = revision == 0 ? (4, 16) : (0, 36)
+    guard isDNAT, let flags = data.read(UInt32.self, at: start), flags & mapsAddress != 0,
+      let address = IPAddress(bytes: data.dropFirst(start + 4).prefix(packet.family.width / 8))
+    else { return nil }
+    let port: UInt16 = packet.destinationPort
+    guard flags & mapsPort != 0, let first = number(at: ports)?.bigEndian, let last = number(at: ports + 2)?.bigEndian
+    else { return Endpoint(address: address, port: port) }
+    if flags & shiftsPort != 0, let base = number(at: ports + 4)?.bigEndian {
+      return Endpoint(address: address, port: first &+ port &- base)
+    }
+    return Endpoint(address: address, port: first <= port && port <= last ? port : first)
   }
 
   private func number(at offset: Int) -> UInt16? { data.read(UInt16.self, at: offset) }

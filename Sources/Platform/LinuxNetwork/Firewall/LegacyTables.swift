@@ -134,6 +134,10 @@ private struct LegacyRule: PacketFilterRule {
     return (all.allHold, target.name.isEmpty ? standardVerdict : target.verdict(on: packet))
   }
 
+  var translatedPorts: [UInt16] { target.isDNAT ? matches.flatMap(\.destinationPorts) : [] }
+
+  func destination(of packet: TrialPacket) -> Endpoint? { target.destination(of: packet) }
+
   private func headerMatches(_ packet: TrialPacket) -> [Bool?] {
     let (width, source, inversions): (Int, Int, UInt8) = family == .v4 ? (4, 12, header[83]) : (16, 8, header[132])
     let names: Int = width * 4

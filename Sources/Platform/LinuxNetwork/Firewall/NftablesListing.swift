@@ -90,6 +90,9 @@ struct NftablesSet {
     elements.sort { $0.key == $1.key ? $0.isEnd && !$1.isEnd : $0.key.lexicographicallyPrecedes($1.key) }
   }
 
+  /// The keys of its elements, and the first of each interval.
+  var keys: [[UInt8]] { elements.filter { !$0.isEnd }.map(\.key) }
+
   /// - Returns: Whether it has the value, nil where that cannot be told, and the verdict to which it maps the value.
   func find(_ value: TrialPacket.Value?) -> (isMember: Bool?, verdict: PacketFilter.Verdict?) {
     switch value {

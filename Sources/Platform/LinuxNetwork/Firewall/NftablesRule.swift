@@ -1,6 +1,7 @@
 // Evaluates one rule of nf_tables. Its expressions load something into a register, compare it, and end with a verdict
 // (NetfilterExpression.swift writes what is read here).
 
+import Base
 import CLinux
 import CNetlink
 import Glibc
@@ -77,6 +78,57 @@ struct NftablesRule: PacketFilterRule {
       if let verdict { return (matches.allHold, verdict) }
     }
     return (matches.allHold, nil)
+  }
+
+  var translatedPorts: [UInt16] {
+    guard expressions.contains(where: { Self.isDNAT($0.name, $0.data) }) else { return [] }
+    // Any operand of two bytes is taken for a port, since a trial packet then shows whether it is one.
+    return expressions.flatMap { (name: String, data: NetlinkAttributes) -> [UInt16] in
+      let operands: [[UInt8]?]
+      switch name {
+      case "match": return IptablesExtension(data).destinationPorts
+      case "cmp" where data.number(NFTA_CMP_OP) != NFT_CMP_LTE.rawValue:
+        operands = [Self.operand(NFTA_CMP_DATA, in: data)]
+      case "range": operands = [Self.operand(NFTA_RANGE_FROM_DATA, in: data)]
+      case "lookup": return (sets[data.text(NFTA_LOOKUP_SET) ?? ""]?.keys ?? []).compactMap { Self.port($0) }
+      default: operands = []
+      }
+      return operands.compactMap { Self.port($0) }
+    }
+  }
+
+  func destination(of packet: TrialPacket) -> Endpoint? {
+    // The `immediate` expressions right before `nat` load its address and its ports.
+    var loaded: [UInt32: [UInt8]] = [:]
+    for (name, data) in expressions {
+      if name == "immediate" {
+        loaded[data.number(NFTA_IMMEDIATE_DREG) ?? 0] = Self.operand(NFTA_IMMEDIATE_DATA, in: data)
+      } else if !Self.isDNAT(name, data) {
+        loaded = [:]
+      } else if name == "target" {
+        return IptablesExtension(data).destination(of: packet)
+      } else {
+        guard let bytes = loaded[data.number(NFTA_NAT_REG_ADDR_MIN) ?? 0], let address = IPAddress(bytes: bytes),
+          address.family == packet.family
+        else { return nil }
+        let port: UInt16 = packet.destinationPort
+        guard let register = data.number(NFTA_NAT_REG_PROTO_MIN) else { return Endpoint(address: address, port: port) }
+        guard let first = Self.port(loaded[register]) else { return nil }
+        let last: UInt16 = Self.port(loaded[data.number(NFTA_NAT_REG_PROTO_MAX) ?? register]) ?? first
+        return Endpoint(address: address, port: first <= port && port <= last ? port : first)
+      }
+    }
+    return nil
+  }
+
+  private static func isDNAT(_ name: String, _ data: NetlinkAttributes) -> Bool {
+    if name == "target" { return IptablesExtension(data).isDNAT }
+    return name == "nat" && data.number(NFTA_NAT_TYPE) == NFT_NAT_DNAT.rawValue
+  }
+
+  private static func port(_ bytes: [UInt8]?) -> UInt16? {
+    guard let bytes, bytes.count == 2 else { return nil }
+    return UInt16(bytes[0]) << 8 | UInt16(bytes[1])
   }
 
   /// The first four bytes of an IP header hold the DSCP, and nothing that a trial packet knows.

@@ -1,6 +1,7 @@
 // Follows a packet through the host's firewall: nf_tables, which also holds the rules of iptables-nft, and
 // iptables-legacy. A drop is reported only if it is certain, whichever way the unknown matches turn out.
 
+import Base
 import CLinux
 import CNetlink
 import Glibc
@@ -13,6 +14,12 @@ protocol PacketFilterRule {
 
   /// - Returns: Whether the packet matches, nil where that cannot be told, and what happens then, if anything does.
   func judge(_ packet: TrialPacket) -> (isMatch: Bool?, verdict: PacketFilter.Verdict?)
+
+  /// The ports that a DNAT rule names, and the first of each range. Other rules have none.
+  var translatedPorts: [UInt16] { get }
+
+  /// Where a DNAT rule sends a packet that matches it; nil for other rules.
+  func destination(of packet: TrialPacket) -> Endpoint?
 }
 
 /// All chains of the host, but those of Baton's gates.
@@ -83,8 +90,8 @@ package struct PacketFilter {
   /// What a chain may do to a packet.
   private enum Fate { case accepted, dropped, through, changed }
 
-  private let baseChains: [Chain]
-  private let chains: [Key: Chain]
+  let baseChains: [Chain]
+  let chains: [Key: Chain]
 
   /// Reads them in the network namespace of the calling thread.
   package init() throws(LeaseGateError) {
