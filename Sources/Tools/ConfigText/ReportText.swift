@@ -336,7 +336,7 @@ extension ConfigurationReport.Probe {
           + "\(limits.longest.readable)"
       )
     }
-    if specification.whenFull == .keep { lines.append("            a full service passes while clients come and go") }
+    if let text: String = specification.fullnessText { lines.append("            \(text)") }
     return lines
   }
 }

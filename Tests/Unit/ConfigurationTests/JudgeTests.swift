@@ -142,7 +142,7 @@ func `the report says when a host's trouble leaves the VIPs up`(probe: String, l
       "            fails within 16 s on errors, within 17 s on timeouts",
       "            then nothing changes while the rest of the rule holds: http or port",
       "            after flapping it is held down for 2 s, doubled each time up to 60 s",
-      "            a full service passes while clients come and go",
+      "            a full service passes while clients come and go; behind a container's published port it fails",
       "  require   a node is eligible while this passes: http or port",
       "  all fail  the VIPs stay up if the master hears other nodes that are all unhealthy too; a lone master releases them",
     ]

@@ -93,11 +93,12 @@ func `a probe's failure has the effect that its weight allows`(
                   fails at once when its persistent connection breaks, within 2.1 s on errors, \
       within 3.1 s on timeouts
                   then the group moves from alpha to beta
-                  a full service passes while clients come and go
+                  a full service passes while clients come and go; behind a container's published port \
+      only if it keeps the persistent connection
         probe     port: TCP 127.0.0.1:5432, every 500 ms
                   fails within 1.6 s on errors, within 2.1 s on timeouts
                   then the group moves from alpha to beta
-                  a full service passes while clients come and go
+                  a full service passes while clients come and go; behind a container's published port it fails
         all fail  the VIPs stay up if the master hears other nodes that are all unhealthy too; a lone master releases them
       """
   )

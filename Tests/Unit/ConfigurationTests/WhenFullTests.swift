@@ -1,6 +1,7 @@
 // `when-full`, and where it is refused.
 
 import ConfigFile
+import ConfigText
 import Health
 import Testing
 
@@ -36,6 +37,25 @@ import Testing
   func `a probe that cannot see the clients refuses it`(probe: String, cause: String) {
     let errors = complaints(about: file("\(probe), when-full: keep")).filter { $0.contains("error: `when-full`") }
     #expect(errors.map { $0.contains(cause) } == [true])
+  }
+
+  @Test(
+    arguments: [
+      ("tcp: 127.0.0.1:80", "; behind a container's published port it fails"),
+      (
+        "tcp: '[::1]:80', hold: true",
+        "; behind a container's published port only if it keeps the persistent connection"
+      ),
+      ("http: 'http://172.17.0.2/'", ", but only if it keeps the persistent connection"),
+      ("http: 'http://127.0.0.1/', socket: /run/a", ", but only if it keeps the persistent connection"),
+      ("mysql: 127.0.0.1:3306", ""), ("tcp: 127.0.0.1:80, when-full: fail", nil), ("listener: 80", nil),
+    ] as [(String, String?)]
+  )
+  func `check promises only what the probe can see`(probe: String, condition: String?) throws {
+    let promise = "            a full service passes while clients come and go"
+    let lines = try ConfigurationReport(parse(file(probe))).lines.drop { !$0.hasPrefix("  probe     port") }
+    try #require(!lines.isEmpty)
+    #expect(lines.first { $0.hasPrefix(promise) } == condition.map { promise + $0 })
   }
 
   @Test func `a real server refuses it`() {
