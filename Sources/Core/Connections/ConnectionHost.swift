@@ -16,7 +16,7 @@ package protocol ConnectionHost: AnyObject {
   /// The VIPs for which another host answers ARP or neighbour discovery.
   func answeredElsewhere(_ addresses: [IPAddress]) -> Set<IPAddress>
 
-  /// Ends sockets and conntrack entries. Returns the connections that still existed.
+  /// Ends sockets and conntrack entries, and their ends in local containers. Returns the connections that still existed.
   func abort(_ connections: ArraySlice<LocalConnection>) -> [LocalConnection]
   /// Sends one tickle for each connection; how many left this host.
   func tickle(_ flows: ArraySlice<Flow>, of address: IPAddress, with tickle: Tickle) -> Int

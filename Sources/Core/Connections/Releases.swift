@@ -17,6 +17,8 @@ struct Releases {
   private var listAt: Instant?
   /// Released VIPs that no host is known to have taken.
   private var untaken: [IPAddress: Release] = [:]
+  /// The NAT connections that this incarnation found at its start, and how often the peers' lists were searched for them.
+  private var inherited: [IPAddress: (connections: [LocalConnection], searches: Int)] = [:]
   private var askAt: Instant?
   /// The groups that may come back after a hiccup, and whether another master has been seen meanwhile.
   private var spared: [String: Bool] = [:]
@@ -30,6 +32,8 @@ struct Releases {
   /// After so long, a successor is believed at once: it may have served unheard, and be about to give the VIPs back.
   static let longAbsence: Duration = .seconds(1)
   static let askingInterval: Duration = .seconds(1)
+  /// A master's list has arrived after so many intervals.
+  static let mostSearches: Int = 5
 
   var deadline: Instant? { [listAt, askAt].compactMap(\.self).min() }
   var isAborting: Bool { !pendingAborts.isEmpty }
@@ -52,6 +56,7 @@ struct Releases {
   mutating func regain(_ address: IPAddress) {
     unlisted[address] = nil
     untaken[address] = nil
+    inherited[address] = nil
   }
 
   /// Another node is seen to be master of some groups.
@@ -104,9 +109,12 @@ struct Releases {
     (unlisted, listAt) = ([:], nil)
     guard !releases.isEmpty else { return }
     // A NAT entry needs no VIP on this host. So an entry found at the start may be a standby's, and in use.
-    let found: [LocalConnection] = (host.connections(of: Set(releases.keys), .all) ?? []).filter {
-      $0.kind != .translation || releases[$0.address]?.time != nil
+    let all: [LocalConnection] = host.connections(of: Set(releases.keys), .all) ?? []
+    let isDoubtful: (LocalConnection) -> Bool = { [releases] in
+      $0.kind == .translation && releases[$0.address]?.time == nil
     }
+    inherit(all.filter(isDoubtful).served, among: all, at: host.now)
+    let found: [LocalConnection] = all.filter { !isDoubtful($0) }
     let served: ConnectionList = found.served
     // A local client without its other end here has already reached the successor, or a virtual service.
     for connection in found where served[connection.address]?.contains(connection.flow) == true {
@@ -127,15 +135,38 @@ struct Releases {
     }
   }
 
+  private mutating func inherit(_ flows: ConnectionList, among all: [LocalConnection], at now: Instant) {
+    for address in flows.keys { inherited[address] = ([], 0) }
+    for connection in all
+    where connection.kind != .service && flows[connection.address]?.contains(connection.flow) == true {
+      inherited[connection.address]?.connections.append(connection)
+    }
+    if !flows.isEmpty { askAt = min(askAt ?? now, now) }
+  }
+
+  /// Ends the inherited connections that a peer lists, since a peer has them from the list of this host's last agent.
+  private mutating func takeInherited(_ address: IPAddress, listedIn lists: [ConnectionList]) {
+    guard let (connections, searches) = inherited.removeValue(forKey: address) else { return }
+    let isListed: (LocalConnection) -> Bool = { connection in
+      lists.contains { $0[address]?.contains(connection.flow) == true }
+    }
+    pendingAborts += connections.filter(isListed)
+    let rest: [LocalConnection] = connections.filter { !isListed($0) }
+    if !rest.isEmpty, searches < Self.mostSearches { inherited[address] = (rest, searches + 1) }
+  }
+
   private mutating func ask(_ plan: ResetPlan, _ exchange: inout ListExchange, _ host: some ConnectionHost) {
-    let groups: Set<String> = plan.groups(of: untaken.keys).filter { spared[$0] == nil }
+    let addresses: Set<IPAddress> = Set(untaken.keys).union(inherited.keys)
+    let groups: Set<String> = plan.groups(of: addresses).filter { spared[$0] == nil }
     let holders: [String: Holder] = groups.isEmpty ? [:] : host.holders(of: groups)
     let now: Instant = host.now
-    for address in Array(untaken.keys) {
+    for address in addresses {
       let holder: Holder? = plan.targets[address].flatMap { holders[$0.group] }
-      if holder == .elsewhere || holder == .elsewhereWithoutList { take(address, &exchange) }
+      guard holder == .elsewhere || holder == .elsewhereWithoutList else { continue }
+      take(address, &exchange)
+      takeInherited(address, listedIn: exchange.replicas)
     }
-    askAt = untaken.isEmpty ? nil : now + Self.askingInterval
+    askAt = untaken.isEmpty && inherited.isEmpty ? nil : now + Self.askingInterval
   }
 
   private mutating func take(_ address: IPAddress, _ exchange: inout ListExchange) {
@@ -147,5 +178,6 @@ struct Releases {
   /// Forgets the VIPs that are not in the plan.
   mutating func keep(_ plan: ResetPlan) {
     untaken = untaken.filter { plan.covers($0.key) }
+    inherited = inherited.filter { plan.covers($0.key) }
   }
 }

@@ -29,6 +29,21 @@ struct BrokenFlowTests {
     pair.meet()
   }
 
+  @Test(arguments: [false, true])
+  func `after a crash the listed translations end once the move is final, and others stay`(isHeld: Bool) {
+    alpha.kernel = []
+    alpha.open(flows(0..<5), as: .translation)
+    beta.acquire()
+    restartAlpha()
+    if isHeld { alpha.tracker.follow([.keepingSockets(group: "web", true)], at: alpha.now) }
+    alpha.seeOtherMaster()
+    pair.run(.seconds(2))
+    #expect(alpha.aborted.isEmpty == isHeld)
+    alpha.tracker.follow([.keepingSockets(group: "web", false)], at: alpha.now)
+    pair.run(.seconds(10))
+    #expect(Set(alpha.kernel.map(\.flow)) == flows(3..<5))
+  }
+
   private func takeOverUnheard() {
     pair.passes = { false }
     beta.tracker.meet([alpha.identity], recipients: [])

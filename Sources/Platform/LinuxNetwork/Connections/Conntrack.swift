@@ -16,6 +16,10 @@ package struct Translation: Hashable, Sendable {
   package let connection: LocalConnection
   /// The DNAT target.
   package let target: IPAddress
+  /// The client as the target sees it, which source NAT may have changed.
+  package let peer: IPAddress
+  /// The connection with the target as its remote end, and with the port of `peer`.
+  package let inner: Flow
   /// Whether the handshake is complete, and neither end has closed the connection.
   package let isEstablished: Bool
 
@@ -30,18 +34,24 @@ package struct Translation: Hashable, Sendable {
     else { return nil }
     let state: UInt8? = entry.nested(CTA.protocolInfo)?.nested(CTA.tcp)?.value(CTA.tcpState)?.first
     guard isOpening || Self.openStates.contains(state ?? 0), let (client, virtual) = Self.ends(of: original),
-      let (target, _) = entry.nested(CTA.reply).flatMap(Self.ends),
-      let clientPort = ports.value(CTA.sourcePort)?.read(UInt16.self, at: 0),
-      let port = ports.value(CTA.destinationPort)?.read(UInt16.self, at: 0)
+      let reply = entry.nested(CTA.reply), let (target, peer) = Self.ends(of: reply),
+      let flow = Self.flow(from: client, original), let inner = Self.flow(from: target, reply)
     else { return nil }
-    let flow = Flow(remote: client, remotePort: UInt16(bigEndian: clientPort), port: UInt16(bigEndian: port))
     connection = LocalConnection(virtual, flow, kind: .translation, identity: UInt64(entry.number(CTA.id) ?? 0))
-    self.target = target
+    (self.target, self.peer, self.inner) = (target, peer, inner)
     isEstablished = state == Self.openStates.lowerBound
   }
 
   /// ESTABLISHED, FIN_WAIT and CLOSE_WAIT of `enum tcp_conntrack`.
   private static let openStates: ClosedRange<UInt8> = 3...5
+
+  private static func flow(from source: IPAddress, _ tuple: NetlinkAttributes) -> Flow? {
+    guard let ports = tuple.nested(CTA.ports),
+      let sourcePort = ports.value(CTA.sourcePort)?.read(UInt16.self, at: 0),
+      let port = ports.value(CTA.destinationPort)?.read(UInt16.self, at: 0)
+    else { return nil }
+    return Flow(remote: source, remotePort: UInt16(bigEndian: sourcePort), port: UInt16(bigEndian: port))
+  }
 
   static func ends(of tuple: NetlinkAttributes) -> (source: IPAddress, destination: IPAddress)? {
     guard let ends = tuple.nested(CTA.addresses),
@@ -91,6 +101,17 @@ package struct Conntrack: ~Copyable {
       }
     } catch {
       throw SystemError("list conntrack entries", cause: error)
+    }
+  }
+
+  /// Reads the entry of a translated connection again; nil if it has ended, or a later one has taken its ports.
+  package mutating func translation(of connection: LocalConnection) -> Translation? {
+    do throws(Errno) {
+      let question = try RouteRequest(Self.listing, 0, Self.naming(connection)[...])
+      guard let answer = try socket.ask(question), let found = Translation(answer) else { return nil }
+      return found.connection == connection ? found : nil
+    } catch {
+      return nil
     }
   }
 

@@ -208,7 +208,7 @@ struct ForwardingFamily {
     rule += .isTCP
     rule += Self.isSYN(orAnswer: false)
     rule += [.meta(NFT_META_PROTOCOL), .lookup(Self.alive, isMember: true)]
-    rule += port(at: 0) + sourcePort(at: portKey.length)
+    rule += reversedConnection
     return rule + [.add(own)]
   }
 
@@ -258,6 +258,9 @@ struct ForwardingFamily {
 
   /// Loads the source and its port, and then the destination and its port.
   var connection: [NetfilterExpression] { sourcePort(at: 0) + port(at: portKey.length) }
+
+  /// Loads the key that `connection` loads from an answer to this packet.
+  var reversedConnection: [NetfilterExpression] { port(at: 0) + sourcePort(at: portKey.length) }
 
   private func sourcePort(at offset: UInt32) -> [NetfilterExpression] {
     [source(at: offset), .transport(0, count: 2, register: Self.register(at: offset + addressKey.length))]

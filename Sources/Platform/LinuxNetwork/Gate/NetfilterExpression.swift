@@ -36,6 +36,8 @@ enum NetfilterExpression {
   case map(String)
   /// Adds the register's value to the named set, and ends the rule if the set is full.
   case add(String)
+  /// Removes the register's value from the named set, if it is there (Linux 5.4).
+  case delete(String)
   /// Resets the timeout of the set element whose key is in the register, and adds the element if it is missing.
   case update(String, milliseconds: UInt64)
   /// Counts the packets in a counter of the table, which can be read by its name.
@@ -79,7 +81,7 @@ enum NetfilterExpression {
     case .lookup, .map: "lookup"
     case .counter: "counter"
     case .notrack: "notrack"
-    case .update, .add: "dynset"
+    case .update, .add, .delete: "dynset"
     case .reset, .unreachable: "reject"
     case .forward: "fwd"
     case .duplicate: "dup"
@@ -135,6 +137,8 @@ enum NetfilterExpression {
       message.put(NFTA_LOOKUP_SREG, NFT_REG_1.rawValue)
       message.put(NFTA_LOOKUP_DREG, NFT_REG_1.rawValue)
     case .add(let set): Self.put(NFT_DYNSET_OP_ADD, of: set, into: &message)
+    // NFT_DYNSET_OP_DELETE, which older headers lack.
+    case .delete(let set): Self.put(nft_dynset_ops(2), of: set, into: &message)
     case .update(let set, let milliseconds):
       Self.put(NFT_DYNSET_OP_UPDATE, of: set, into: &message)
       message.put(NFTA_DYNSET_TIMEOUT, milliseconds)

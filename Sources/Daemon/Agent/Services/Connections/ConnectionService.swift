@@ -143,6 +143,7 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
       let counts: [Int?] = news.censuses.map { tracker.count($0.addresses, master: $0.master, host) }
       let deadline: Instant? = tracker.advance(host)
       if !tracker.isTickling { host.exemption.remove() }
+      host.containers.expire()
       // The counts are answered after `advance`, so that the connection list is sent before the drain can end.
       for (census, count) in zip(news.censuses, counts) { census.answer(count) }
       let resets: [String: ResetCount] = tracker.takeResets(at: shutdown != nil && tracker.isFinished ? nil : host.now)
@@ -152,8 +153,8 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
           "more than \(ConnectionList.limit) connections are open; clients beyond that are not reset after a move"
         )
       }
-      if let shutdown, tracker.isFinished { return shutdown.succeed() }
-      wait(until: deadline)
+      if let shutdown, tracker.isFinished, host.containers.deadline == nil { return shutdown.succeed() }
+      wait(until: [deadline, host.containers.deadline].compactMap(\.self).min())
     }
   }
 

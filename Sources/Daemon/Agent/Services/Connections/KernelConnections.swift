@@ -18,6 +18,8 @@ final class KernelConnections: ConnectionHost {
   private let journal: JournalService
   private var facts: NodeView.Facts?
   private var plan = ResetPlan()
+  /// The VIPs of all groups, in the plan or not.
+  private var vips: Set<IPAddress> = []
   /// Nil before the first `refresh`.
   private(set) var codec: ListCodec?
   /// Each peer's addresses, one for each heartbeat path.
@@ -28,6 +30,7 @@ final class KernelConnections: ConnectionHost {
   private let segments = SegmentWatch()
   private let translations = LocalTranslations()
   let exemption = TickleExemption()
+  let containers = ContainerResets()
   private var generator = KernelRandomness()
   private var warnings: Set<String> = []
 
@@ -47,6 +50,7 @@ final class KernelConnections: ConnectionHost {
     if settings != facts?.settings {
       plan = ResetPlan(settings)
       tracker.configure(plan)
+      vips = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
       peers = Dictionary(settings.nodes.map { (WireID(name: $0.name), $0.addresses) }) { first, _ in first }
       let interfaces: [String] = settings.groups.flatMap(\.virtualAddresses).map(\.interface)
       translations.shared = (Set(interfaces), settings.node.boundAddresses)
@@ -148,6 +152,7 @@ final class KernelConnections: ConnectionHost {
     let entries: [LocalConnection] = connections.filter { $0.kind == .translation }
     let plain: [LocalConnection] = connections.filter { $0.kind != .translation }
     var outcomes: [(LocalConnection, Errno?)] = []
+    var unreachable: ConnectionList = [:]
     do throws(SystemError) {
       if sockets == nil { sockets = try SocketTable() }
       outcomes += zip(plain, sockets?.destroy(plain) ?? [])
@@ -157,6 +162,7 @@ final class KernelConnections: ConnectionHost {
       let closed: [LocalConnection] = outcomes.filter { $0.0.kind == .service && $0.1 == nil }.map(\.0)
       if !closed.isEmpty, Conntrack.isInUse, var table = try? Conntrack() { _ = table.delete(closed) }
       if !entries.isEmpty {
+        unreachable = (try? translations.targets(of: entries, vips: vips)) ?? [:]
         var table = try Conntrack()
         outcomes += zip(entries, table.delete(entries))
       }
@@ -168,7 +174,18 @@ final class KernelConnections: ConnectionHost {
         "abort connections: \(cause): those of a VIP that has moved stay open on this host; `baton check` may say why"
       )
     }
+    reset(unreachable)
     return outcomes.filter { $0.1 == nil }.map(\.0)
+  }
+
+  /// Resets the sockets on this host that sock_diag does not find by a VIP.
+  private func reset(_ sockets: ConnectionList) {
+    guard let cluster = facts?.settings.cluster else { return }
+    do throws(SystemError) {
+      try containers.reset(sockets, cluster: cluster)
+    } catch {
+      warn("\(error): containers on this host keep the dead connections of a VIP that has moved")
+    }
   }
 
   func tickle(_ flows: ArraySlice<Flow>, of address: IPAddress, with tickle: Tickle) -> Int {

@@ -60,6 +60,26 @@ final class LocalTranslations {
     last = nil
   }
 
+  /// Returns the sockets that these entries lead to, as `ContainerResets` takes them. Call it before they are deleted.
+  ///
+  /// - Parameter vips: A socket on one of them is aborted as any other, and a tickle to it would leave this host.
+  func targets(of entries: [LocalConnection], vips: Set<IPAddress>) throws(SystemError) -> ConnectionList {
+    guard !entries.isEmpty else { return [:] }
+    var table = try Conntrack()
+    var found: [Translation] = []
+    for entry in entries {
+      if let translation = table.translation(of: entry), !vips.contains(translation.target) {
+        found.append(translation)
+      }
+    }
+    let here = Set<LocalConnection>(try local(found, vips: []))
+    var sockets: ConnectionList = [:]
+    for translation in found where here.contains(translation.connection) {
+      sockets[translation.peer, default: []].insert(translation.inner)
+    }
+    return sockets
+  }
+
   /// - Parameter vips: They count as local targets, though they have no route once they are released.
   private func local(_ translations: [Translation], vips: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
     if BootClock.now - verdicts.since >= Self.lifetime { verdicts = (BootClock.now, [:]) }
