@@ -18,7 +18,7 @@ package protocol ConnectionHost: AnyObject {
 
   /// Ends sockets and conntrack entries, and their ends in local containers. Returns the connections that still existed.
   func abort(_ connections: ArraySlice<LocalConnection>) -> [LocalConnection]
-  /// Sends one tickle for each connection; how many left this host.
+  /// Sends one tickle for each connection; how many are on their way to the client.
   func tickle(_ flows: ArraySlice<Flow>, of address: IPAddress, with tickle: Tickle) -> Int
   /// - Parameter path: Counted round the peer's paths; nil for all of them.
   func send(_ message: ListMessage, to peer: ListPeer, path: Int?)
@@ -41,7 +41,7 @@ package enum ListingScope: Sendable {
   case established
   /// During a drain: the routine list as of this moment, with the handshakes that are under way.
   case draining
-  /// After a takeover: the sockets of both ends.
+  /// After a takeover: the sockets of both ends, and the clients that this host masquerades.
   case sockets
   /// After a release: everything.
   case all

@@ -45,7 +45,7 @@ package struct LocalConnection: Hashable, Sendable {
   package enum Kind: Hashable, Sendable {
     /// A socket whose own address is the VIP.
     case service
-    /// The socket of a local client, whose peer is the VIP.
+    /// The socket of a local client, whose peer is the VIP. One in a container is known by its conntrack entry, and has no identity.
     case client
     /// A conntrack entry that leads to a local container or port.
     case translation

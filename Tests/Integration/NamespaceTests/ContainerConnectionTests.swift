@@ -116,6 +116,29 @@ struct ContainerConnectionTests {
     }
   }
 
+  @Test(arguments: [7000, 7001] as [UInt16])
+  func `a move resets the clients in containers on all nodes, and counts none twice`(port: UInt16) throws {
+    try withSite(size: 3) { site in
+      let pair = site.pair
+      let connections = try site.connect(from: site.clients, port: port)
+      try site.handOver()
+      try pair.wait(for: "both ends to end") { connections.allSatisfy(\.isEnded) }
+      try pair.wait(for: "the events") { [pair.alpha, pair.beta].allSatisfy { pair.events(of: $0).has("reset") } }
+      // Beta cannot reach alpha's two clients. Its own two may have been reset before it has looked for them.
+      let counts = try #require(pair.group(on: pair.beta)?.connections)
+      #expect(counts.tickled >= 2 && counts.tickled <= 4)
+    }
+  }
+
+  @Test func `a power failure resets the clients in containers on the other nodes`() throws {
+    try withSite(size: 3, { $0.allowsRideThrough = false }) { site in
+      let connections = try site.connect(from: Array(site.clients.dropFirst()))
+      try site.awaitList(of: 4)
+      try site.pair.inject(.powerOff(site.pair.alpha))
+      try site.pair.wait(for: "the clients to be reset") { connections.allSatisfy(\.isClientEnded) }
+    }
+  }
+
   @Test func `a container keeps its socket until the drain is over`() throws {
     try withSite({ $0.drain = "2s" }) { site in
       let connections = try site.connect(from: [site.pair.lab.clientNamespace])
@@ -130,7 +153,7 @@ struct ContainerConnectionTests {
   @Test func `a container keeps its socket through a hiccup`() throws {
     try withSite { site in
       let pair = site.pair
-      let connections = try site.connect(from: [pair.lab.clientNamespace])
+      let connections = try site.connect(from: [pair.lab.clientNamespace] + site.clients)
       try site.awaitList(of: connections.count)
       try pair.inject(.freeze(pair.alpha))
       try pair.wait(for: "beta to stand in") { pair.group(on: pair.beta)?.state == .master }

@@ -25,10 +25,12 @@ package struct Translation: Hashable, Sendable {
 
   /// Reads an `IPCTNL_MSG_CT_NEW` message; nil for any other connection, and for one that is not established.
   ///
-  /// - Parameter isOpening: Whether one that is not established yet counts too.
-  init?(_ message: NetlinkMessage, isOpening: Bool = false) {
+  /// - Parameters:
+  ///   - isOpening: Whether one that is not established yet counts too.
+  ///   - nat: The status bit of the kind of NAT that it must have.
+  init?(_ message: NetlinkMessage, isOpening: Bool = false, nat: UInt32 = Conntrack.destinationNAT) {
     let entry: NetlinkAttributes = message.attributes(after: 4)
-    guard let status = entry.number(CTA.status), status & Conntrack.destinationNAT != 0,
+    guard let status = entry.number(CTA.status), status & nat != 0,
       let original = entry.nested(CTA.original), let ports = original.nested(CTA.ports),
       ports.value(CTA.protocolNumber)?.first == UInt8(IPPROTO_TCP)
     else { return nil }
@@ -68,7 +70,8 @@ package struct Translation: Hashable, Sendable {
 package struct Conntrack: ~Copyable {
   private var socket: NetlinkSocket
 
-  /// IPS_DST_NAT
+  /// IPS_SRC_NAT and IPS_DST_NAT
+  private static let sourceNAT: UInt32 = 1 << 4
   static let destinationNAT: UInt32 = 1 << 5
 
   package init() throws(SystemError) {
@@ -92,12 +95,23 @@ package struct Conntrack: ~Copyable {
 
   /// The translated connections to these addresses. The kernel visits every bucket for that, which takes milliseconds.
   package mutating func translations(of addresses: Set<IPAddress>) throws(SystemError) -> [Translation] {
+    try translations(of: addresses, nat: Self.destinationNAT)
+  }
+
+  /// The connections that this host forwards to these addresses with source NAT alone, under their clients' own addresses.
+  package mutating func masqueradedClients(of addresses: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
+    try translations(of: addresses, nat: Self.sourceNAT).filter { $0.target == $0.connection.address }.map {
+      LocalConnection($0.target, $0.connection.flow, kind: .client, identity: 0)
+    }
+  }
+
+  private mutating func translations(of addresses: Set<IPAddress>, nat: UInt32) throws(SystemError) -> [Translation] {
     // A kernel before 5.15 ignores the filter.
-    let wanted: [UInt8] = bytes(of: Self.destinationNAT.bigEndian)
+    let wanted: [UInt8] = bytes(of: nat.bigEndian)
     let filter: [UInt8] = attribute(Int(CTA.status.rawValue), wanted) + attribute(Int(CTA.statusMask.rawValue), wanted)
     do throws(Errno) {
       return try socket.dump(Int(Self.listing), payload: [UInt8(AF_UNSPEC), 0, 0, 0] + filter) {
-        Translation($0).flatMap { addresses.contains($0.connection.address) ? $0 : nil }
+        Translation($0, nat: nat).flatMap { addresses.contains($0.connection.address) ? $0 : nil }
       }
     } catch {
       throw SystemError("list conntrack entries", cause: error)

@@ -25,6 +25,15 @@ package struct ContainerLinks {
 
   func contains(_ index: Int32) -> Bool { indices.contains(index) }
 
+  package var isEmpty: Bool { indices.isEmpty }
+
+  /// The containers' networks, given this host's addresses. Every link has the link-local one, so that is left out.
+  package func subnets(among present: [InstalledAddress]) -> [IPNetwork] {
+    present.filter { indices.contains($0.interfaceIndex) && !$0.address.isLinkLocal }.map {
+      IPNetwork(of: $0.address, prefixLength: $0.prefixLength)
+    }
+  }
+
   /// Whether an address is this host's own, or that of one of its containers.
   package func leadsToThisHost(_ address: IPAddress) -> Bool {
     guard let route = try? Route.find(to: address, through: nil) else { return false }

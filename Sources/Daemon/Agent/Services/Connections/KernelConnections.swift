@@ -29,6 +29,7 @@ final class KernelConnections: ConnectionHost {
   private var sockets: SocketTable?
   private let segments = SegmentWatch()
   private let translations = LocalTranslations()
+  private let clients: LocalClients
   let exemption = TickleExemption()
   let containers = ContainerResets()
   private var generator = KernelRandomness()
@@ -41,6 +42,7 @@ final class KernelConnections: ConnectionHost {
 
   init(_ node: NodeView, _ kernel: Kernel, _ journal: JournalService) {
     (self.node, self.kernel, self.journal) = (node, kernel, journal)
+    clients = LocalClients(translations)
   }
 
   /// Asks the node for its configuration and its peers, and tells the tracker.
@@ -73,7 +75,10 @@ final class KernelConnections: ConnectionHost {
 
   func connections(of addresses: Set<IPAddress>, _ scope: ListingScope) -> [LocalConnection]? {
     let followsMove: Bool = scope == .sockets || scope == .all
-    if followsMove { node.awaitKernel(kernel) }
+    if followsMove {
+      node.awaitKernel(kernel)
+      clients.noteMove()
+    }
     func listSockets() throws(SystemError) -> [LocalConnection] {
       if sockets == nil { sockets = try SocketTable() }
       return try sockets?.connections(
@@ -104,7 +109,7 @@ final class KernelConnections: ConnectionHost {
       case .all, .draining:
         translations.stopWatching()
         found += try translations.current(of: addresses)
-      case .sockets: break
+      case .sockets: try clients.survey(addresses, sockets: &found)
       }
     } catch {
       warn("\(error): connections to containers are not reset after a move; run `modprobe nf_conntrack_netlink`")
@@ -174,8 +179,9 @@ final class KernelConnections: ConnectionHost {
         "abort connections: \(cause): those of a VIP that has moved stay open on this host; `baton check` may say why"
       )
     }
-    reset(unreachable)
-    return outcomes.filter { $0.1 == nil }.map(\.0)
+    let ended: [LocalConnection] = outcomes.filter { $0.1 == nil }.map(\.0)
+    reset(unreachable.merging(clients.inContainers(ended)) { $0.union($1) })
+    return ended
   }
 
   /// Resets the sockets on this host that sock_diag does not find by a VIP.
@@ -198,9 +204,9 @@ final class KernelConnections: ConnectionHost {
     }
     do throws(SystemError) {
       let socket = try TickleSocket(target.address)
-      let causes: [Errno] = flows.compactMap { socket.send(tickle, for: $0) }
+      let causes: [Errno?] = flows.map { socket.send(tickle, for: $0) }
       // EPERM points to a firewall only while this node holds the group. Afterwards, the gate drops tickles too.
-      if let cause = causes.first(where: { $0.code == EPERM }),
+      if let cause = causes.lazy.compactMap(\.self).first(where: { $0.code == EPERM }),
         [.here, .hereUnverified].contains(holders(of: [target.group])[target.group])
       {
         warn(
@@ -208,7 +214,7 @@ final class KernelConnections: ConnectionHost {
             + "let the firewall's output chain accept untracked TCP from the VIP"
         )
       }
-      return flows.count - causes.count
+      return zip(flows, causes).count { $1 == nil && clients.canReach($0, of: address) }
     } catch {
       warn("\(error): clients may hang after a move")
       return 0

@@ -80,6 +80,12 @@ final class LocalTranslations {
     return sockets
   }
 
+  /// Returns the links that lead only to local containers, given this host's addresses.
+  func containerLinks(_ present: [InstalledAddress]) throws(SystemError) -> ContainerLinks {
+    let own: [String] = present.filter { shared.addresses.contains($0.address) }.map(\.interface)
+    return try ContainerLinks(except: shared.interfaces.union(own))
+  }
+
   /// - Parameter vips: They count as local targets, though they have no route once they are released.
   private func local(_ translations: [Translation], vips: Set<IPAddress>) throws(SystemError) -> [LocalConnection] {
     if BootClock.now - verdicts.since >= Self.lifetime { verdicts = (BootClock.now, [:]) }
@@ -88,9 +94,7 @@ final class LocalTranslations {
     }
     if !unknown.isEmpty {
       // getifaddrs(3) would give a VIP's label in place of its interface.
-      let present: [InstalledAddress] = (try? InstalledAddress.reachable()) ?? []
-      let own: [String] = present.filter { shared.addresses.contains($0.address) }.map(\.interface)
-      let links = try ContainerLinks(except: shared.interfaces.union(own))
+      let links: ContainerLinks = try containerLinks((try? InstalledAddress.reachable()) ?? [])
       for target in unknown { verdicts.isLocal[target] = links.leadsToThisHost(target) }
     }
     return translations.filter { vips.contains($0.target) || verdicts.isLocal[$0.target] == true }.map(\.connection)
