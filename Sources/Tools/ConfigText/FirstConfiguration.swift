@@ -12,15 +12,31 @@ package struct FirstConfiguration: Hashable, Sendable {
   /// A host that only votes; nil for none.
   package var witness: Node?
   package var virtualAddresses: [VirtualAddress]
-  /// Nil if no service is probed.
-  package var probe: Probe?
+  /// One for each service that is probed.
+  package let probes: [Probe]
 
-  package init(name: String, nodes: [Node], virtualAddresses: [VirtualAddress], probe: Probe?) {
+  package init(name: String, nodes: [Node], virtualAddresses: [VirtualAddress], probes: [Probe]) {
     self.name = name
     self.nodes = nodes
     self.virtualAddresses = virtualAddresses
-    self.probe = probe
+    self.probes = Self.distinct(probes)
   }
+
+  /// Two ports of one program would otherwise get the same name, and watch its process twice.
+  private static func distinct(_ wanted: [Probe]) -> [Probe] {
+    var probes: [Probe] = []
+    for var probe in wanted.uniqued() {
+      if probes.contains(where: { $0.process == probe.process }) { probe.process = nil }
+      let name: String = probe.name
+      for number in 2...(probes.count + 2) where probes.contains(where: { $0.name == probe.name }) {
+        probe.name = "\(name)-\(number)"
+      }
+      probes.append(probe)
+    }
+    return probes
+  }
+
+  private var followsPrimary: Bool { probes.contains(where: \.followsPrimary) }
 
   /// The nodes and the witness.
   package var hosts: [Node] { nodes + [witness].compactMap(\.self) }
@@ -51,14 +67,14 @@ package struct FirstConfiguration: Hashable, Sendable {
   }
 
   package struct Probe: Hashable, Sendable {
-    package let name: String
+    package fileprivate(set) var name: String
     /// The key of the probe's kind, such as `tcp` or `http`.
     package let key: String
     package let target: String
     /// Further keys with their values, as the file has them.
     package let options: [String]
     /// The name of a process that is watched beside it; nil for none.
-    package let process: String?
+    package fileprivate(set) var process: String?
     /// Whether the service is a web server or proxy, which may serve on two hosts at once.
     package var isOfWebServer = false
     /// Lines for the operator: the steps that the probe needs before it can pass, and its limits.
@@ -181,15 +197,15 @@ extension FirstConfiguration {
           # The virtual IP addresses (VIPs), which move together.
           virtual-addresses:
       \(addresses.joined())\
-          # \(probe?.followsPrimary == true ? "These nodes may hold" : "The healthy node with the highest priority holds") the VIPs.
+          # \(followsPrimary ? "These nodes may hold" : "The healthy node with the highest priority holds") the VIPs.
           priority: { \(ranks) }
-      \(drain)\(probes)
+      \(drain)\(probeSection)
       """
   }
 
   /// Only a comment, since stops and maintenance then take longer.
   private var drain: String {
-    guard probe?.isOfWebServer == true, witness == nil else { return "" }
+    guard probes.contains(where: \.isOfWebServer), !followsPrimary, witness == nil else { return "" }
     // An odd number of nodes has a quorum unless the file says otherwise.
     let safety: String =
       nodes.count.isMultiple(of: 2) ? "" : "    #safety: available  # required for draining; allows split brain\n"
@@ -202,7 +218,7 @@ extension FirstConfiguration {
 
   /// A group that follows a primary has no ride-through.
   private var timeout: String {
-    guard probe?.followsPrimary == true else { return "" }
+    guard followsPrimary else { return "" }
     return """
       # Failover waits this long for a silent node, so that a short stall resets no connection.
       heartbeat: { timeout: \(DurationText.format(TimeoutAdvice.usual)) }
@@ -231,8 +247,8 @@ extension FirstConfiguration {
     nodes.indices.map { 200 - 100 * $0 / max(nodes.count - 1, 1) }
   }
 
-  private var probes: String {
-    guard let probe else {
+  private var probeSection: String {
+    guard !probes.isEmpty else {
       return """
             # Without a probe, a failed service causes no failover. To add a health check:
             #probes:
@@ -241,13 +257,13 @@ extension FirstConfiguration {
         """
     }
     let effect: String =
-      probe.followsPrimary
+      followsPrimary
       ? "The VIPs follow the primary, and go down while there is none."
       : "If one fails on the master, the VIPs move to a healthy node."
     return """
           # Health checks, run on each node. \(effect)
           probes:
-            \(probe.lines.joined(separator: "\n      "))
+            \(probes.flatMap(\.lines).joined(separator: "\n      "))
 
       """
   }

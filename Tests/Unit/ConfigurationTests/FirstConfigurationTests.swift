@@ -19,7 +19,7 @@ import Testing
       name: "web",
       nodes: try nodes.map { try FirstConfiguration.Node($0) },
       virtualAddresses: virtual,
-      probe: try probe.map { try FirstConfiguration.Probe($0) }
+      probes: try probe.map { [try FirstConfiguration.Probe($0)] } ?? []
     )
   }
 

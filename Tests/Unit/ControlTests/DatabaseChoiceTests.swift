@@ -23,7 +23,7 @@ private func first(
   let given = GivenAnswers(
     nodes: ["alpha=192.0.2.11", "beta=192.0.2.12"],
     addresses: ["192.0.2.10/24 on eth0"],
-    probe: probe
+    probes: probe.map { [$0] } ?? []
   )
   return try Interview(given: given, host: host, ask: nil).configuration()
 }
@@ -48,7 +48,7 @@ private func first(
   ) throws {
     let first: FirstConfiguration = try first([program: 81], answer: answer)
     #expect(first.text.contains(keys))
-    #expect(first.probe?.preparation.isEmpty == (step == nil))
+    #expect(first.probes.first?.preparation.isEmpty == (step == nil))
     if let step { #expect(NextSteps(first, FirstFiles("/x/baton.yaml")).text.contains(step)) }
     let configuration = try NodeConfiguration.parse(text: first.text, fileName: "/x/baton.yaml", hostName: "alpha")
     #expect(configuration.warnings.isEmpty && configuration.settings.groups[0].followsPrimary)
@@ -56,20 +56,22 @@ private func first(
 
   @Test func `the parts of one cluster are no choice to make`() throws {
     let patroni: KeyValuePairs<String, UInt16> = ["etcd": 2379, "postgres": 5432, "patroni": 8008]
-    #expect(try first(patroni).probe?.name == "patroni")
-    #expect(try first(patroni, probe: "5432").probe?.name == "patroni")
-    #expect(try first(["redis-server": 6379, "redis-sentinel": 26379], answer: "+PONG\r\n").probe?.key == "redis")
+    #expect(try first(patroni).probes.first?.name == "patroni")
+    #expect(try first(patroni, probe: "5432").probes.first?.name == "patroni")
+    #expect(
+      try first(["redis-server": 6379, "redis-sentinel": 26379], answer: "+PONG\r\n").probes.first?.key == "redis"
+    )
   }
 
   @Test func `the plugin of MySQL comes before the account that needs it`() throws {
-    let steps: [String] = try first(["mysqld": 3306]).probe?.preparation ?? []
+    let steps: [String] = try first(["mysqld": 3306]).probes.first?.preparation ?? []
     let plugin: Int? = steps.firstIndex { $0.contains("auth_socket.so") }
     let account: Int? = steps.firstIndex { $0.contains("CREATE USER") }
     #expect((plugin ?? Int.max) < (account ?? Int.min))
   }
 
   @Test func `a probe without a role says so`() throws {
-    let probe = try #require(try first(["pgbouncer": 6432]).probe)
+    let probe = try #require(try first(["pgbouncer": 6432]).probes.first)
     #expect(!probe.followsPrimary && probe.preparation.contains { $0.contains("may go to a replica") })
   }
 }

@@ -78,7 +78,7 @@ final class InitTests {
       name: "web",
       nodes: [try .init("alpha=192.0.2.11"), try .init("beta=192.0.2.12")],
       virtualAddresses: [],
-      probe: nil
+      probes: []
     )
     #expect(throws: FirstFilesError.self) { try FirstFiles(file).write(first) }
     // The file appears after it was looked for.

@@ -37,12 +37,12 @@ extension ServiceTrial.Reply {
     let given = GivenAnswers(
       nodes: ["alpha=\(own)", "beta=192.0.2.12"],
       addresses: ["\(vip)/24 on eth0"],
-      probe: probe
+      probes: probe.map { [$0] } ?? []
     )
     let first = try Interview(given: given, host: host, ask: nil).configuration()
     let configuration = try NodeConfiguration.parse(text: first.text, fileName: "/x/baton.yaml", hostName: "alpha")
     #expect(configuration.warnings.map(\.description) == [])
-    return (try #require(first.probe), first.text, FirstProbeTrial(host: host).verdict(on: first))
+    return (try #require(first.probes.first), first.text, FirstProbeTrial(host: host).verdicts(on: first)[0])
   }
 
   /// A server that has this first page, and rejects any other request itself.

@@ -16,7 +16,7 @@ struct GivenAnswers: Equatable {
   var witness: String?
   var addresses: [String] = []
   var interface: String?
-  var probe: String?
+  var probes: [String] = []
 }
 
 /// What the host shows.

@@ -8,7 +8,7 @@ import ConfigFile
 import Health
 import Settings
 
-/// Finds out whether a first configuration's probe passes now.
+/// Finds out whether a first configuration's probes pass now.
 struct FirstProbeTrial {
   enum Verdict: Equatable, CustomStringConvertible {
     case passes
@@ -30,8 +30,18 @@ struct FirstProbeTrial {
 
   let host: HostView
 
-  /// Nil without a probe, or when the file has mistakes, which are reported when it is written.
-  func verdict(on first: FirstConfiguration) -> Verdict? {
+  /// One for each probe. It is nil when the file has mistakes, which are reported when it is written.
+  func verdicts(on first: FirstConfiguration) -> [Verdict?] {
+    first.probes.map { verdict(on: $0, of: first) }
+  }
+
+  private func verdict(on probe: FirstConfiguration.Probe, of whole: FirstConfiguration) -> Verdict? {
+    let first = FirstConfiguration(
+      name: whole.name,
+      nodes: whole.nodes,
+      virtualAddresses: whole.virtualAddresses,
+      probes: [probe]
+    )
     let parsed = try? NodeConfiguration.parse(
       text: first.text,
       fileName: "",
@@ -40,7 +50,7 @@ struct FirstProbeTrial {
     )
     let verdicts: [Verdict] = (parsed?.settings.groups.first?.probes ?? []).map { verdict(on: $0.kind) }
     if let other = verdicts.first(where: { $0 != .passes }) { return other }
-    let stopped: LocalService? = host.services.first { $0.isStopped && $0.name == first.probe?.process }
+    let stopped: LocalService? = host.services.first { $0.isStopped && $0.name == probe.process }
     return stopped.map { .overlooksStop(of: $0.name) } ?? verdicts.first
   }
 

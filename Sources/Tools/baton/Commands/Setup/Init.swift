@@ -47,9 +47,13 @@ struct Init: ParsableCommand {
   var interface: String?
 
   @Option(
-    help: ArgumentHelp("The health check on each host: a port, ADDRESS:PORT, a URL, or none.", valueName: "service")
+    name: .customLong("probe"),
+    help: ArgumentHelp(
+      "A health check on each host: a port, ADDRESS:PORT, a URL, or none. Repeatable.",
+      valueName: "service"
+    )
   )
-  var probe: String?
+  var probes: [String] = []
 
   @Option(help: "The name of the cluster and its group, web by default.")
   var name: String?
@@ -72,11 +76,11 @@ struct Init: ParsableCommand {
         hasFile: { access($0, F_OK) == 0 }
       )
       let first = try answers(on: host)
-      let verdict: FirstProbeTrial.Verdict? = FirstProbeTrial(host: host).verdict(on: first)
+      let verdicts: [FirstProbeTrial.Verdict?] = FirstProbeTrial(host: host).verdicts(on: first)
       let files = FirstFiles(output)
       try files.write(first)
-      Terminal.write(NextSteps(first, files, trial: verdict).text)
-      if case .fails(let cause)? = verdict {
+      Terminal.write(NextSteps(first, files, trials: verdicts).text)
+      for case .fails(let cause)? in verdicts {
         Terminal.complain(
           "warning: the probe fails on this host: \(cause)",
           hint:
@@ -97,7 +101,7 @@ struct Init: ParsableCommand {
       witness: witness,
       addresses: addresses,
       interface: interface,
-      probe: probe
+      probes: probes
     )
     let canAsk = !yes && isatty(STDIN_FILENO) == 1
     let ask: Interview.Ask? = canAsk ? { Terminal.ask($0, $1) } : nil
@@ -111,7 +115,7 @@ struct Init: ParsableCommand {
   /// What `baton check` would warn of on this host.
   private func warn() {
     guard let configuration = try? Check.examine(output, node: nil, withoutKey: false) else { return }
-    let notes: [String] = ListenerCheck.notes(configuration.settings, expectsProbe: probe == nil)
+    let notes: [String] = ListenerCheck.notes(configuration.settings, expectsProbe: probes.isEmpty)
     let lines: [String] = configuration.warnings.map(\.description) + notes
     if !lines.isEmpty { Terminal.complain([""] + lines) }
   }

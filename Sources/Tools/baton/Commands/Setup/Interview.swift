@@ -23,7 +23,7 @@ struct Interview {
       name: given.name ?? ask?("Name of the service, for the commands", "web") ?? "web",
       nodes: nodes,
       virtualAddresses: try place(wanted),
-      probe: try probe(with: selection)
+      probes: try probes(with: selection)
     )
     if let witness = given.witness {
       first.witness = try read("--witness", witness) { text throws(UnreadableText) in try .init(text) }
@@ -148,22 +148,30 @@ struct Interview {
     return placed
   }
 
-  // MARK: The service
+  // MARK: The services
 
-  private func probe(with selection: ServiceSelection) throws(AnswerError) -> FirstConfiguration.Probe? {
+  private func probes(with selection: ServiceSelection) throws(AnswerError) -> [FirstConfiguration.Probe] {
+    guard !given.probes.contains("none") || Set(given.probes).count == 1 else {
+      throw AnswerError(message: "--probe none contradicts the other --probe", hint: "remove one of them")
+    }
+    guard given.probes.isEmpty else {
+      var probes: [FirstConfiguration.Probe?] = []
+      for text in given.probes { probes.append(try read("--probe", text, selection.probe(named:))) }
+      return probes.compactMap(\.self)
+    }
     let services: [LocalService] = selection.candidates
     let list = services.map { "\($0.name) on port \($0.port)" }.joined(separator: ", ")
-    if let text = given.probe { return try read("--probe", text, selection.probe(named:)) }
     if ask != nil {
-      let question = "Port or URL of the service to watch, or none" + (services.isEmpty ? "" : " (here: \(list))")
-      return answer(question, services.first.map { "\($0.port)" } ?? "none", selection.probe(named:)) ?? nil
+      let question = "Ports or URLs of the services to watch, or none" + (services.isEmpty ? "" : " (here: \(list))")
+      return answer(question, services.first.map { "\($0.port)" } ?? "none", selection.probes(named:)) ?? []
     }
     guard services.count <= 1 else {
+      let options: String = services.map { "--probe \($0.port)" }.uniqued().joined(separator: " ")
       throw AnswerError(
-        message: "several services listen here; choose one to probe: \(list)",
-        hint: "name its port: --probe \(services[0].port), or --probe none"
+        message: "several services listen here; choose those to probe: \(list)",
+        hint: "name each that the VIP serves: \(options), or --probe none"
       )
     }
-    return services.first.map(selection.probe(of:))
+    return services.map(selection.probe(of:))
   }
 }

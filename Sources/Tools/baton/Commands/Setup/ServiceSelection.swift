@@ -1,4 +1,4 @@
-// Finds the service that `baton init` is to probe: the one that `--probe` names, or those that clients can reach.
+// Finds the services that `baton init` is to probe: those that `--probe` names, or those that clients can reach.
 
 import ConfigText
 import Base
@@ -53,6 +53,13 @@ struct ServiceSelection {
         + "Unless it binds new addresses itself, or a proxy or DNAT serves the VIP,",
       "\(ListenerCheck.remedy).",
     ]
+  }
+
+  /// Reads an answer with several values of `--probe`, which spaces separate.
+  func probes(named text: String) throws(UnreadableText) -> [FirstConfiguration.Probe] {
+    var probes: [FirstConfiguration.Probe?] = []
+    for word in text.split(separator: " ") { probes.append(try probe(named: String(word))) }
+    return probes.compactMap(\.self)
   }
 
   /// Reads the value of `--probe`. A VIP or a node's address stands for the service on its port, since all nodes share
