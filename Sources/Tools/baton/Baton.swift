@@ -32,4 +32,15 @@ struct Baton: ParsableCommand {
       ImportFiles.self, Hazards.self, HandBackCommand.self, SafeToStop.self, AnnounceStop.self,
     ]
   )
+
+  static func main() {
+    do {
+      let arguments = [String](CommandLine.arguments.dropFirst())
+      var command: any ParsableCommand = try parseAsRoot(arguments)
+      for warning in RepeatedOptions.warnings(for: type(of: command), in: arguments) { Terminal.complain(warning) }
+      try command.run()
+    } catch {
+      Self.exit(withError: error)
+    }
+  }
 }
