@@ -16,16 +16,53 @@ struct LocalService: Hashable, Sendable {
   var hasBackends: Bool = false
   /// Whether a signal has stopped its process, so that it answers nothing.
   var isStopped: Bool = false
+  /// The address and port in a container to which a DNAT rule sends its clients.
+  var container: Endpoint? = nil
+  /// Whether the host has a socket for it. A DNAT rule needs none.
+  var hasSocket: Bool = true
+
+  /// These programs hold a container's port, also where no DNAT rule shows it.
+  private static let publishers: Set<String> = [
+    "docker-proxy", "conmon", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "pasta.avx2", "passt.avx2",
+  ]
 
   static let localhost = IPAddress(v4: 0x7f00_0001)
 
-  var name: String { program ?? "service" }
+  /// Whether it is a container's published port.
+  var isPublished: Bool { container != nil || Self.publishers.contains(program ?? "") }
+
+  var name: String { isPublished ? "container" : program ?? "service" }
 
   func serves(_ address: IPAddress) -> Bool { addresses.contains { $0.covers(address) } }
 
   /// The address at which each host reaches its own instance; nil if it listens on no loopback address.
   var loopback: IPAddress? {
     [Self.localhost, IPAddress(v6: 1)].first(where: serves) ?? addresses.first(where: \.isLoopback)
+  }
+
+  /// The target of a `listener` probe. It leaves out the host's own address, which differs on each node.
+  func listener(among vips: [IPAddress]) -> String {
+    // A rule may publish the port at a VIP of the other family, where there is no socket.
+    let bound: [IPAddress] = isPublished && addresses.contains(where: \.isUnspecified) ? [] : vips
+    let address: IPAddress? = addresses.allSatisfy(\.isLoopback) ? loopback : bound.first(where: addresses.contains)
+    return (address.map { "\(Endpoint(address: $0, port: port))" } ?? "\(port)") + (isUDP ? "/udp" : "")
+  }
+
+  /// The ports that DNAT rules translate at these addresses. Only root may read the rules.
+  static func translated(at addresses: [IPAddress]) -> [LocalService] {
+    guard let filter = try? PacketFilter() else { return [] }
+    return addresses.flatMap { (address: IPAddress) -> [LocalService] in
+      filter.publishedPorts(at: address).map {
+        LocalService(
+          program: nil,
+          port: $0.port,
+          isUDP: $0.transport == .udp,
+          addresses: [address],
+          container: $0.destination,
+          hasSocket: false
+        )
+      }
+    }
   }
 
   /// The services in the calling thread's network namespace: those over TCP first, and then by port.

@@ -26,6 +26,10 @@ struct HostView {
   var services: [LocalService]
   var trial: (ServiceTrial) -> ServiceTrial.Reply = { _ in ServiceTrial.Reply(failure: "no answer") }
   var hasFile: (_ path: String) -> Bool = { _ in false }
+  /// The ports that DNAT rules translate at some addresses.
+  var translated: ([IPAddress]) -> [LocalService] = { _ in [] }
+  /// Whether an address leads to this host itself, and through none of the interfaces that other nodes are on.
+  var leadsHere: (IPAddress, _ shared: Set<String>) -> Bool = { _, _ in false }
 
   /// The name by which the configuration knows it.
   var nodeName: String { String(name.prefix { $0 != "." }) }

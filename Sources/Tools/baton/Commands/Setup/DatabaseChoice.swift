@@ -34,9 +34,12 @@ struct DatabaseChoice {
 
   /// The caveat for a database, or a proxy of one, whose role no probe can ask for.
   static func caveat(for service: LocalService) -> [String] {
-    guard withoutRoleProbe.contains(service.name) else { return [] }
-    return [
-      "The probe of \(service.name) does not ask for a database's role, so the VIP may go to a replica's host.",
+    withoutRoleProbe.contains(service.name) ? roleCaveat(of: service.name) : []
+  }
+
+  static func roleCaveat(of name: String) -> [String] {
+    [
+      "The probe of \(name) does not ask for a database's role, so the VIP may go to a replica's host.",
       "To follow the primary, add a probe with `role: primary` (see the guide to databases), or an `exec` probe.",
     ]
   }

@@ -5,6 +5,7 @@ import ArgumentParser
 import Base
 import ConfigFile
 import Glibc
+import LinuxNetwork
 import System
 
 struct Init: ParsableCommand {
@@ -73,7 +74,9 @@ struct Init: ParsableCommand {
         network: LocalNetwork.current ?? LocalNetwork([:]),
         services: LocalService.all(),
         trial: { $0.run() },
-        hasFile: { access($0, F_OK) == 0 }
+        hasFile: { access($0, F_OK) == 0 },
+        translated: { LocalService.translated(at: $0) },
+        leadsHere: { address, shared in (try? ContainerLinks(except: shared))?.leadsToThisHost(address) ?? false }
       )
       let first = try answers(on: host)
       let verdicts: [FirstProbeTrial.Verdict?] = FirstProbeTrial(host: host).verdicts(on: first)

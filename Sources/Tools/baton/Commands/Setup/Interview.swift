@@ -18,11 +18,13 @@ struct Interview {
     let nodes = try nodes()
     try checkNames(of: nodes)
     let wanted = try addresses()
-    let selection = ServiceSelection(host: host, vips: wanted.map(\.address), nodes: nodes.map(\.address))
+    let name: String = given.name ?? ask?("Name of the service, for the commands", "web") ?? "web"
+    let vips: [VirtualAddress] = try place(wanted)
+    let selection = ServiceSelection(host: host, vips: vips, nodes: nodes.map(\.address))
     var first = FirstConfiguration(
-      name: given.name ?? ask?("Name of the service, for the commands", "web") ?? "web",
+      name: name,
       nodes: nodes,
-      virtualAddresses: try place(wanted),
+      virtualAddresses: vips,
       probes: try probes(with: selection)
     )
     if let witness = given.witness {
@@ -165,13 +167,14 @@ struct Interview {
       let question = "Ports or URLs of the services to watch, or none" + (services.isEmpty ? "" : " (here: \(list))")
       return answer(question, services.first.map { "\($0.port)" } ?? "none", selection.probes(named:)) ?? []
     }
-    guard services.count <= 1 else {
+    let served: [LocalService] = selection.ofOneContainer(services)
+    guard services.count <= 1 || !served.isEmpty else {
       let options: String = services.map { "--probe \($0.port)" }.uniqued().joined(separator: " ")
       throw AnswerError(
         message: "several services listen here; choose those to probe: \(list)",
         hint: "name each that the VIP serves: \(options), or --probe none"
       )
     }
-    return services.map(selection.probe(of:))
+    return (served.isEmpty ? services : served).map(selection.probe(of:))
   }
 }

@@ -10,7 +10,7 @@ import ConfigText
 import Base
 import ConfigFile
 
-/// Chooses the probe for a service of this host that `DatabaseChoice` does not know.
+/// Chooses the probe for a service of this host that is neither a database nor in a container.
 struct ProbeChoice {
   /// Web servers that may have pages of their own, and serve many idle connections beside each other.
   private static let webServers: Set<String> = ["nginx", "openresty", "angie", "apache2", "httpd", "caddy", "lighttpd"]
@@ -23,8 +23,6 @@ struct ProbeChoice {
   static func knows(_ service: LocalService) -> Bool {
     [webServers, proxies, nameServers].contains { $0.contains(service.name) }
   }
-  /// These relay to a container, which is this host's service.
-  private static let publishers: Set<String> = ["docker-proxy", "rootlessport", "rootlesskit"]
 
   let service: LocalService
   let host: HostView
@@ -94,7 +92,7 @@ struct ProbeChoice {
     for _ in 0..<8 {
       let reply = host.trial(ServiceTrial(.endpoint(endpoint), sending: question.request, overUDP: isUDP))
       guard reply.failure == nil, question.accepts(reply.bytes) else { return false }
-      if !reply.mayBeRelayed || Self.publishers.contains(service.name) { return true }
+      if !reply.mayBeRelayed { return true }
     }
     return false
   }
@@ -122,13 +120,7 @@ struct ProbeChoice {
     return probe
   }
 
-  /// The target of a `listener` probe. It leaves out the host's own address, which differs on each node.
-  private var listener: String {
-    let address: IPAddress? =
-      service.addresses.allSatisfy(\.isLoopback) ? service.loopback : vips.first(where: service.addresses.contains)
-    return (address.map { "\(Endpoint(address: $0, port: service.port))" } ?? "\(service.port)")
-      + (service.isUDP ? "/udp" : "")
-  }
+  private var listener: String { service.listener(among: vips) }
 
   /// A probe without a standing connection, and the process beside it.
   private func polled(_ key: String, _ target: String, _ options: [String] = []) -> FirstConfiguration.Probe {

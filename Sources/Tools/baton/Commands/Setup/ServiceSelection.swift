@@ -6,20 +6,58 @@ import ConfigFile
 
 /// Selects among the services of this host.
 struct ServiceSelection {
-  let host: HostView
-  let vips: [IPAddress]
+  private var host: HostView
+  private let vips: [IPAddress]
   /// The addresses of all nodes.
-  let nodes: [IPAddress]
+  private let nodes: [IPAddress]
+  /// The interfaces that other nodes are on too.
+  private let shared: Set<String>
 
-  /// The services to propose, each program with its lowest port on a VIP, or else its lowest. SSH and the port mapper run
-  /// on most hosts, and so do programs with a UDP socket on the wildcard address.
+  init(host: HostView, vips: [VirtualAddress], nodes: [IPAddress]) {
+    self.host = host
+    self.vips = vips.map(\.address)
+    self.nodes = nodes
+    shared = Set(vips.map(\.interface) + nodes.compactMap { host.network.neighbour(of: $0)?.interface })
+    // A router's rules lead to other hosts, whose failure is no reason to move the VIP.
+    for port in host.translated(self.vips) {
+      if let container = port.container, isOfContainer(container.address) { add(port) }
+    }
+  }
+
+  private func isOfContainer(_ address: IPAddress) -> Bool {
+    !address.isLoopback && !host.network.addresses.contains(address) && host.leadsHere(address, shared)
+  }
+
+  /// Joins a DNAT rule with the socket that holds its port. A known server does not hold it for a container, but merely
+  /// loses the VIP's clients to the rule.
+  private mutating func add(_ rule: LocalService) {
+    let all: [LocalService] = host.services
+    let samePort: [Int] = all.indices.filter { all[$0].port == rule.port && all[$0].isUDP == rule.isUDP }
+    let holder: Int? = samePort.first { (index: Int) -> Bool in
+      all[index].isPublished || !ProbeChoice.knows(all[index]) && rule.addresses.contains(where: all[index].serves)
+    }
+    guard let holder else {
+      var service: LocalService = rule
+      // Engines translate loopback too, which a trial will show.
+      if !samePort.contains(where: { all[$0].serves(LocalService.localhost) }) {
+        service.addresses.append(LocalService.localhost)
+      }
+      host.services.insert(service, at: samePort.first ?? all.count)
+      return
+    }
+    host.services[holder].container = all[holder].container ?? rule.container
+    host.services[holder].addresses += rule.addresses.filter { !all[holder].serves($0) }
+  }
+
+  /// The services to propose, each program with its lowest port on a VIP, or else its lowest, and each published port.
+  /// SSH and the port mapper run on most hosts, and so do programs with a UDP socket on the wildcard address.
   var candidates: [LocalService] {
     let databases = DatabaseChoice(host: host)
     let omitted: Set<String> = databases.parts.union(["patroni"])
     let services: [LocalService] = host.services.filter {
-      $0.program != nil && !omitted.contains($0.name) && ![22, 111].contains($0.port)
+      $0.isPublished || $0.program != nil && !omitted.contains($0.name) && ![22, 111].contains($0.port)
     }
-    func isUsual(_ service: LocalService) -> Bool { !service.isUDP || service.port == 53 }
+    func isUsual(_ service: LocalService) -> Bool { !service.isUDP || service.port == 53 || service.isPublished }
     let onVIP: [LocalService] = services.filter { $0.addresses.contains(where: vips.contains) }
     let onAll: [LocalService] = services.filter { isUsual($0) && $0.addresses.contains(where: \.isUnspecified) }
     let patroni: [LocalService] = [databases.patroni].compactMap(\.self)
@@ -30,10 +68,28 @@ struct ServiceSelection {
         && (onAll.isEmpty || ProbeChoice.knows($0))
     }
     var known: Set<String> = []
-    return [onVIP, onAll, patroni, onNode].joined().filter { known.insert($0.name).inserted }
+    return [onVIP, onAll, patroni, onNode].joined().filter {
+      known.insert($0.isPublished ? "port \($0.port)" : $0.name).inserted
+    }
+  }
+
+  /// The ports that are in use, if all these services are in one container; otherwise none. An image may publish a port
+  /// that its configuration leaves closed.
+  func ofOneContainer(_ services: [LocalService]) -> [LocalService] {
+    guard services.count > 1, Set(services.map { $0.container?.address }).count == 1 else { return [] }
+    return services.filter { (service: LocalService) -> Bool in
+      guard let container = service.container else { return false }
+      return service.isUDP || host.trial(ServiceTrial(.endpoint(container))).failure == nil
+    }
   }
 
   func probe(of service: LocalService) -> FirstConfiguration.Probe {
+    if service.isPublished {
+      let sockets: [LocalService] = host.services.filter { $0.isPublished && $0.port == service.port }
+      var probe: FirstConfiguration.Probe = ContainerChoice(sockets: sockets, host: host, vips: vips).probe(of: service)
+      probe.preparation += missedVIPs(of: service)
+      return probe
+    }
     if let probe = DatabaseChoice(host: host).probe(of: service) { return probe }
     var probe: FirstConfiguration.Probe = ProbeChoice(service: service, host: host, vips: vips).probe
     probe.preparation += DatabaseChoice.caveat(for: service) + missedVIPs(of: service)
@@ -43,6 +99,11 @@ struct ServiceSelection {
   /// Warns if clients of a VIP would be refused. The probed port may be that of a status page, so the program's other
   /// TCP ports count too. BIND binds each address as it appears.
   private func missedVIPs(of service: LocalService) -> [String] {
+    if service.isPublished {
+      let missed: [String] = vips.filter { !service.serves($0) }.map { "\($0)" }
+      return missed.isEmpty
+        ? [] : ["Port \(service.port) is not published on the VIP \(missed.joined(separator: ", "))."]
+    }
     let sockets: [LocalService] = host.services.filter {
       $0.program == service.program && ($0.port == service.port || $0.program != nil && !$0.isUDP && service.port != 53)
     }
@@ -69,6 +130,7 @@ struct ServiceSelection {
     var named = try FirstConfiguration.Probe(text)
     guard let endpoint: Endpoint = named.endpoint else { return named }
     let isShared: Bool = (vips + nodes + host.addresses).contains(endpoint.address)
+    if !isShared, isOfContainer(endpoint.address) { return self.probe(named, ofContainerAt: endpoint) }
     guard isShared || endpoint.address == LocalService.localhost else {
       if !endpoint.address.isLoopback {
         named.preparation = ["Every node asks \(endpoint.address), so the probe does not test the node's own service."]
@@ -91,6 +153,19 @@ struct ServiceSelection {
     }
     if named.key == "http", probe.key != "http" { probe.preparation.append("The URL \(text) is not used.") }
     return probe
+  }
+
+  /// A container's address leads to each host's own instance, as loopback does.
+  private func probe(_ named: FirstConfiguration.Probe, ofContainerAt endpoint: Endpoint) -> FirstConfiguration.Probe {
+    guard named.key != "http" else {
+      var probe: FirstConfiguration.Probe = named
+      probe.preparation = [ContainerChoice.fixedAddress(endpoint.address)]
+      return probe
+    }
+    let sockets: [LocalService] = [false, true].map {
+      LocalService(program: nil, port: endpoint.port, isUDP: $0, addresses: [], container: endpoint, hasSocket: false)
+    }
+    return ContainerChoice(sockets: sockets, host: host, vips: vips).probe(of: sockets[0])
   }
 
   /// Several programs may share a port, as a name server does with systemd-resolved's stub on 127.0.0.53.
