@@ -43,10 +43,7 @@ struct FirewallCheck {
       .filter { (service: Probed) in service.port != nil || !service.sockets.isEmpty }
     // A watched process may only assist the service, so it counts where no probe says more.
     let services: [Probed] = probed.isEmpty ? [(nil, listeners.sockets(ofProcessesIn: probes))] : probed
-    // A probe that asks a high port may ask a status page.
-    let named: [ClientPort] = probes.compactMap { probe in
-      probedPort(probe, in: group).flatMap { probe.endpoint == nil || $0.number < 1024 ? $0 : nil }
-    }
+    let named: [ClientPort] = probes.filter(\.namesClientPort).compactMap { probedPort($0, in: group) }
     var closed: [(port: ClientPort, vip: IPAddress, obstacle: PacketFilter.Obstacle)] = []
     for virtual in group.virtualAddresses {
       let vip: IPAddress = virtual.address
@@ -103,8 +100,7 @@ struct FirewallCheck {
 
   /// Nil where the firewall may see another interface than the VIP's: with routing, a virtual MAC or a VRF.
   private func clientInterface(of virtual: VirtualAddress, in group: GroupSettings) -> String? {
-    let isPlain: Bool = group.delivery.link != nil && group.delivery.virtualMAC == nil
-    return isPlain && network.masters[virtual.interface] == nil ? virtual.interface : nil
+    network.masters[virtual.interface] == nil ? group.clientInterface(of: virtual) : nil
   }
 
   // MARK: Replies

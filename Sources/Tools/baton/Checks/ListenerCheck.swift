@@ -127,11 +127,6 @@ struct ListenerCheck {
 }
 
 extension ProbeSpecification.Kind {
-  /// The port that the probe connects to or watches, on any host.
-  var clientPort: ClientPort? {
-    probedSocket.map { ClientPort(number: $0.port, transport: $0.transport == .tcp ? .tcp : .udp) }
-  }
-
   /// The running processes that the probe watches; nil for other kinds of probe.
   var watchedProcesses: [RunningProcess]? {
     guard case .watch(.process(let watch)) = self else { return nil }

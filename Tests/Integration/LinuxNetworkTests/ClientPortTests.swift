@@ -3,7 +3,7 @@
 import Base
 import Testing
 
-@testable import baton
+@testable import LinuxNetwork
 
 @Suite struct ClientPortTests {
   private func blocked(_ ports: [UInt16], open: [UInt16] = [], intended: [UInt16] = []) -> [UInt16] {
