@@ -47,6 +47,8 @@ struct UDPReplyTests {
       // These are not for clients of the VIP: a local server, a DHCP client, and a client with an ephemeral port.
       Server(address: "127.0.0.1", port: 5009), Server(address: "0.0.0.0", port: 68),
       Server(address: "0.0.0.0", port: 0),
+      // DNAT takes the clients past this one.
+      Server(address: "0.0.0.0", port: 5010),
     ]
     let expected = [(5001, v4), (5002, "\(v4), \(v6)"), (5003, v6), (5004, v6)]
     var plan = DaemonPlan()
@@ -57,6 +59,11 @@ struct UDPReplyTests {
       defer { for descriptor in descriptors { close(descriptor) } }
       for host in pair.hosts {
         for server in servers { descriptors.append(try open(server, on: host)) }
+        try pair.nft(
+          host,
+          "add table ip engine; add chain ip engine ports { type nat hook prerouting priority -100; }; "
+            + "add rule ip engine ports udp dport 5010 dnat to 172.17.0.2"
+        )
         try pair.write(plan, on: host)
         try pair.start(on: host)
       }

@@ -16,8 +16,6 @@ struct UDPReplyCheck {
 
   /// DHCP and DHCPv6, whose clients accept any source.
   private static let dhcpPorts: Set<UInt16> = [67, 68, 546, 547]
-  /// Docker's proxy only reserves a published port: DNAT takes the clients past it.
-  private static let bypassedPrograms: Set<String> = ["docker-proxy"]
 
   init(_ settings: ClusterSettings) {
     groups = settings.groups.filter { $0.priorities[settings.here] != nil }
@@ -32,8 +30,8 @@ struct UDPReplyCheck {
         && !clientPorts.contains($0.port)
     }
     guard !suspects.isEmpty else { return [] }
-    let processes = RunningProcess.all().filter { !Self.bypassedPrograms.contains($0.name) }
-      .sorted { $0.id > $1.id }.map { (process: $0, sockets: $0.sockets) }
+    let processes = RunningProcess.all().sorted { $0.id > $1.id }.map { (process: $0, sockets: $0.sockets) }
+    let filter: PacketFilter? = try? PacketFilter()
     return Dictionary(grouping: suspects, by: \.port).sorted { $0.key < $1.key }.compactMap { port, sockets in
       var server: RunningProcess?
       var missed: [IPAddress] = []
@@ -41,7 +39,11 @@ struct UDPReplyCheck {
         // With socket activation systemd has the socket too, and the lowest process id.
         guard let owner = processes.first(where: { $0.sockets.contains(socket.socket) })?.process else { continue }
         let families = [IPAddress.Family.v4, .v6].filter { PacketInfo.isOn(for: $0, at: socket, of: owner) == false }
-        let addresses = virtualAddresses(reaching: socket).filter { families.contains($0.family) }
+        let addresses = virtualAddresses(reaching: socket).filter { (vip: IPAddress) -> Bool in
+          // A container engine only reserves a published port, since DNAT takes the clients past its socket.
+          families.contains(vip.family)
+            && filter?.destination(of: .request(to: vip, port: port, over: .udp, on: nil, nodes: [])) == nil
+        }
         if !addresses.isEmpty { server = owner }
         missed += addresses
       }
