@@ -130,7 +130,9 @@ struct IptablesExtension {
     guard let state = packet.state, let asked = number(at: 146), asked & ~isAlias == asksState,
       let inversions = number(at: 148), let states = number(at: 150)
     else { return nil }
-    let isListed: Bool = UInt32(states) & state.rawValue != 0
+    // `--ctstate DNAT` has a bit beside those of the real states.
+    let own: UInt32 = state.rawValue | (packet.isTranslated ? 1 << 7 : 0)
+    let isListed: Bool = UInt32(states) & own != 0
     return isListed != (inversions & asksState != 0)
   }
 }

@@ -146,7 +146,11 @@ private struct LegacyRule: PacketFilterRule {
     let tests: [(isMatch: Bool?, inversion: UInt8)] = [
       (compare(at: 0, maskAt: width * 2, width) { packet.networkHeader(at: source, count: $0) }, 0x08),
       (compare(at: width, maskAt: width * 3, width) { packet.networkHeader(at: source + width, count: $0) }, 0x10),
-      (compare(at: names, maskAt: names + 32, 16) { _ in TrialPacket.name(of: packet.input) }, 0x01),
+      (
+        compare(at: names, maskAt: names + 32, 16) { _ in
+          TrialPacket.name(of: packet.input, otherThan: packet.otherInputs)
+        }, 0x01
+      ),
       (compare(at: names + 16, maskAt: names + 48, 16) { _ in TrialPacket.name(of: packet.output) }, 0x02),
       (wanted == 0 || wanted == UInt16(packet.protocolNumber), 0x40),
       ((family == .v4 ? header[82] & 1 : header[131] & 2) == 0 ? true : nil, 0),

@@ -9,6 +9,9 @@ import Glibc
 struct NftablesRule: PacketFilterRule {
   private typealias Value = TrialPacket.Value
 
+  /// `IPS_DST_NAT` and `IPS_DST_NAT_DONE`
+  private static let destinationNAT: UInt32 = 0x120
+
   /// The name of each expression, and its data.
   private let expressions: [(name: String, data: NetlinkAttributes)]
   /// The sets of its table that could be read, by name.
@@ -45,6 +48,7 @@ struct NftablesRule: PacketFilterRule {
       case "ct":
         guard let register = data.number(NFTA_CT_DREG) else { continue }
         registers[register] = Self.tracked(data.number(NFTA_CT_KEY), of: packet)
+      case "fib": registers[data.number(NFTA_FIB_DREG) ?? 0] = Self.addressType(data, of: packet)
       case "bitwise":
         let value: Value? = Self.mask(registers[data.number(NFTA_BITWISE_SREG) ?? 0], data)
         registers[data.number(NFTA_BITWISE_DREG) ?? 0] = value
@@ -156,10 +160,18 @@ struct NftablesRule: PacketFilterRule {
     case NFT_META_PKTTYPE.rawValue?: packet.linkType.map { Value.known([$0]) }
     case NFT_META_IIF.rawValue?: index(of: packet.input)
     case NFT_META_OIF.rawValue?: index(of: packet.output)
-    case NFT_META_IIFNAME.rawValue?: TrialPacket.name(of: packet.input)
+    case NFT_META_IIFNAME.rawValue?: TrialPacket.name(of: packet.input, otherThan: packet.otherInputs)
     case NFT_META_OIFNAME.rawValue?: TrialPacket.name(of: packet.output)
     default: nil
     }
+  }
+
+  /// Only `fib daddr type` is evaluated, which container engines put before their DNAT rules.
+  private static func addressType(_ data: NetlinkAttributes, of packet: TrialPacket) -> Value? {
+    guard packet.direction == .arriving, data.number(NFTA_FIB_RESULT) == NFT_FIB_RESULT_ADDRTYPE.rawValue,
+      data.number(NFTA_FIB_FLAGS) == NFTA_FIB_F_DADDR.rawValue
+    else { return nil }
+    return .known(bytes(of: UInt32(RTN_LOCAL)))
   }
 
   /// The loopback interface always has the index 1.
@@ -171,7 +183,8 @@ struct NftablesRule: PacketFilterRule {
     guard let state = packet.state else { return nil }
     if key == NFT_CT_STATE.rawValue { return .known(bytes(of: state.rawValue)) }
     // A new or invalid packet has none of the status bits, such as `dnat`, unless a rule has changed it.
-    return key == NFT_CT_STATUS.rawValue && state != .established ? .known(bytes(of: 0)) : nil
+    let status: UInt32 = packet.isTranslated ? destinationNAT : 0
+    return key == NFT_CT_STATUS.rawValue && state != .established ? .known(bytes(of: status)) : nil
   }
 
   /// In host order.

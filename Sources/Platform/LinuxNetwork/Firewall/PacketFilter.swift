@@ -88,7 +88,13 @@ package struct PacketFilter {
   }
 
   /// What a chain may do to a packet.
-  private enum Fate { case accepted, dropped, through, changed }
+  private enum Fate: Hashable {
+    case accepted, dropped, through
+    /// With the new destination, if DNAT to a known one is the change.
+    case changed(Endpoint?)
+
+    var isChange: Bool { if case .changed = self { true } else { false } }
+  }
 
   let baseChains: [Chain]
   let chains: [Key: Chain]
@@ -105,12 +111,11 @@ package struct PacketFilter {
 
   /// The chain that drops a packet; nil when it may pass, as far as can be told.
   package func obstacle(to packet: TrialPacket) -> Obstacle? {
-    let families: [UInt8] = [UInt8(NFPROTO_INET), packet.protocolFamily]
     var known: [Key: Set<Fate>] = [:]
     for hook in packet.hooks {
-      let passed: [Chain] = baseChains.filter { $0.hook == hook && families.contains($0.key.table.family) }
+      let passed: [Chain] = entryChains(of: packet, at: hook)
       let ends: [Set<Fate>] = passed.map { fates(of: packet, in: $0.key, &known) }
-      if ends.contains(where: { $0.contains(.changed) }) { return nil }
+      if ends.contains(where: { $0.contains(where: \.isChange) }) { return nil }
       for (chain, end) in zip(passed, ends) where end.isSubset(of: chain.drops ? [.dropped, .through] : [.dropped]) {
         let table: Table = chain.key.table
         let siblings = Set<String>(chains.keys.filter { $0.table == table }.map(\.name))
@@ -124,6 +129,25 @@ package struct PacketFilter {
       }
     }
     return nil
+  }
+
+  /// Where DNAT sends an arriving packet unless it is dropped; nil if it may also go elsewhere.
+  func certainDestination(of packet: TrialPacket) -> Endpoint? {
+    var known: [Key: Set<Fate>] = [:]
+    let ends: [Set<Fate>] = entryChains(of: packet, at: UInt32(NF_INET_PRE_ROUTING.rawValue)).map {
+      fates(of: packet, in: $0.key, &known).subtracting([.dropped])
+    }
+    let changes = Set<Fate>(ends.joined().filter(\.isChange))
+    guard changes.count == 1, ends.contains(changes), case .changed(let destination)? = changes.first else {
+      return nil
+    }
+    return destination
+  }
+
+  /// The base chains that see a packet at a hook.
+  func entryChains(of packet: TrialPacket, at hook: UInt32) -> [Chain] {
+    let families: [UInt8] = [UInt8(NFPROTO_INET), packet.protocolFamily]
+    return baseChains.filter { $0.hook == hook && families.contains($0.key.table.family) }
   }
 
   /// Finds the rule that the packet certainly does not get past. The gap lies in a chain that this rule jumps to only if
@@ -154,7 +178,7 @@ package struct PacketFilter {
   /// Follows a packet through a chain and those that it jumps to, each of them once. The kernel refuses loops.
   private func fates(of packet: TrialPacket, in key: Key, _ known: inout [Key: Set<Fate>]) -> Set<Fate> {
     if let fates = known[key] { return fates }
-    guard let chain = chains[key] else { return [.changed] }
+    guard let chain = chains[key] else { return [.changed(nil)] }
     var all: Set<Fate> = []
     var reachesEnd: Bool = true
     for rule in chain.rules where reachesEnd {
@@ -165,7 +189,7 @@ package struct PacketFilter {
       case .accept: all.insert(.accepted)
       case .drop: all.insert(.dropped)
       case .leave: all.insert(.through)
-      case .change: all.insert(.changed)
+      case .change: all.insert(.changed(rule.destination(of: packet)))
       case .jump(let name, let returns):
         var inner: Set<Fate> = fates(of: packet, in: Key(table: key.table, name: name), &known)
         if returns, inner.remove(.through) != nil { goesOn = true }

@@ -35,10 +35,9 @@ extension PacketFilter {
 
   /// The destination of the first DNAT rule that may match an arriving packet; nil if there is none.
   package func destination(of packet: TrialPacket) -> Endpoint? {
-    let families: [UInt8] = [UInt8(NFPROTO_INET), packet.protocolFamily]
     let hook = UInt32(NF_INET_PRE_ROUTING.rawValue)
     var seen: Set<Key> = []
-    for chain in baseChains where chain.hook == hook && families.contains(chain.key.table.family) {
+    for chain in entryChains(of: packet, at: hook) {
       if let found = destination(of: packet, in: chain, &seen) { return found }
     }
     return nil

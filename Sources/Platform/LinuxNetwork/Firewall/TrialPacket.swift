@@ -42,6 +42,11 @@ package struct TrialPacket: Sendable {
   /// The nodes' addresses, which the source of a client's packet is known not to be.
   private(set) var nodes: [IPAddress] = []
 
+  /// The interfaces that it is known not to come from, where `input` is nil.
+  var otherInputs: [String] = []
+  /// Whether DNAT has changed its connection.
+  private(set) var isTranslated: Bool = false
+
   private static let ephemeralPort: UInt16 = 50_000
   private static let syn: UInt8 = 0x02
   private static let ack: UInt8 = 0x10
@@ -101,13 +106,35 @@ package struct TrialPacket: Sendable {
     return packet
   }
 
+  /// This request after DNAT, and the first reply to it, which may leave by another interface.
+  func translated(to server: Endpoint, behind interface: String) -> [Self] {
+    var request = Self(
+      direction: .forwarded,
+      family: family,
+      transport: transport,
+      sourcePort: sourcePort,
+      destinationPort: server.port
+    )
+    (request.destination, request.input, request.output) = (server.address, input, interface)
+    (request.nodes, request.otherInputs, request.state, request.tcpFlags) = (nodes, otherInputs, state, tcpFlags)
+    var reply: Self = .reply(
+      from: server.address,
+      port: server.port,
+      over: transport,
+      interfaces: (interface, nil),
+      state: .established
+    )
+    (request.isTranslated, reply.isTranslated) = (true, true)
+    return [request, reply]
+  }
+
   /// The hooks that it passes, in order.
   var hooks: [UInt32] {
     let hooks: [nf_inet_hooks] =
       switch direction {
       case .arriving: [NF_INET_PRE_ROUTING, NF_INET_LOCAL_IN]
       case .leaving: [NF_INET_LOCAL_OUT, NF_INET_POST_ROUTING]
-      case .forwarded: [NF_INET_PRE_ROUTING, NF_INET_FORWARD]
+      case .forwarded: isTranslated ? [NF_INET_FORWARD] : [NF_INET_PRE_ROUTING, NF_INET_FORWARD]
       }
     return hooks.map { UInt32($0.rawValue) }
   }
@@ -155,11 +182,14 @@ package struct TrialPacket: Sendable {
   }
 
   /// An interface's name, padded to IFNAMSIZ.
-  static func name(of interface: String?) -> Value {
+  static func name(of interface: String?, otherThan others: [String] = []) -> Value {
     let padded = { (name: String) -> [UInt8] in Array((Array(name.utf8) + [UInt8](repeating: 0, count: 16)).prefix(16))
     }
+    if let interface { return .known(padded(interface)) }
     // iptables compares only up to the terminating zero.
-    return interface.map { .known(padded($0)) } ?? .otherThan([padded("lo"), Array(padded("lo").prefix(3))])
+    return .otherThan(
+      (["lo"] + others).flatMap { (name: String) -> [[UInt8]] in [padded(name), Array(name.utf8) + [0]] }
+    )
   }
 
   private static func slice(_ header: [Int: UInt8], at offset: Int, count: Int) -> Value? {

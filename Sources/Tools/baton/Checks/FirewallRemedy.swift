@@ -47,14 +47,37 @@ extension PacketFilter.Obstacle {
       return "run `ufw allow proto \(name) to \(vip) port \(number)`"
         + (gap.index == nil ? "" : ", and delete any rule that denies the port to everyone")
     }
+    return accepting(
+      iptables: "-d \(vip) -p \(name) --dport \(number)",
+      nft: "\(vip.family == .v4 ? "ip" : "ip6") daddr \(vip) \(name) dport \(number)"
+    )
+  }
+
+  /// How to forward the clients of a published port. The rule names the connection's original destination, so it covers
+  /// the replies, and outlasts the container's address.
+  func forwarding(_ found: UnforwardedPort) -> String {
+    let (name, number, vip): (String, UInt16, IPAddress) = (found.port.transport.rawValue, found.port.number, found.vip)
+    if isOfFirewalld { return "allow forwarding to \(found.container) in a policy of firewalld" }
+    if isOfUFW, gap.chain != "DOCKER-USER" {
+      return "run `ufw route allow proto \(name) to any port \(found.container.port)`"
+    }
+    return accepting(
+      iptables: "-p \(name) -m conntrack --ctorigdst \(vip) --ctorigdstport \(number)",
+      nft: "meta l4proto \(name) ct original \(vip.family == .v4 ? "ip" : "ip6") daddr \(vip) "
+        + "ct original proto-dst \(number)"
+    )
+  }
+
+  /// How to put an accepting rule into the gap, given its matches in both syntaxes.
+  private func accepting(iptables options: String, nft matches: String) -> String {
     let command: String
     if let iptables {
       let position: String = gap.index.map { "-I \(gap.chain) \($0 + 1)" } ?? "-A \(gap.chain)"
-      command = "\(iptables) \(position) -d \(vip) -p \(name) --dport \(number) -j ACCEPT"
+      command = "\(iptables) \(position) \(options) -j ACCEPT"
     } else {
       let position: String =
         gap.index.map { "insert rule \(table) \(gap.chain) index \($0)" } ?? "add rule \(table) \(gap.chain)"
-      command = "nft \(position) \(vip.family == .v4 ? "ip" : "ip6") daddr \(vip) \(name) dport \(number) accept"
+      command = "nft \(position) \(matches) accept"
     }
     return "run `\(command)`, \(Self.persist)"
   }

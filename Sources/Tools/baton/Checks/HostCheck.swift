@@ -31,7 +31,7 @@ package struct HostCheck {
     let routed: [Diagnostic] = RoutedCheck(host: self).diagnostics(processes) + UplinkCheck(host: self).diagnostics()
     let found =
       controlGroup() + port(processes) + rivals(processes) + hiddenProcesses() + gate() + packetFilter() + returnPaths()
-      + neighbourAnswers() + virtualMACs() + resets() + drains() + routed
+      + neighbourAnswers() + virtualMACs() + resets() + drains() + publishedPorts() + routed
       + healthPorts(processes) + foreignAddresses() + audit(processes) + platform() + dropIns() + boundServices()
     return found.enumerated().sorted { ($0.element.position, $0.offset) < ($1.element.position, $1.offset) }.map(
       \.element
@@ -59,6 +59,22 @@ package struct HostCheck {
 
   private func drains() -> [Diagnostic] {
     ForwardingCheck.problems(of: groups, cluster: settings.cluster).map { warning($0.message, $0.suggestion) }
+  }
+
+  private func publishedPorts() -> [Diagnostic] {
+    (PublishedPortCheck(settings)?.unforwardedPorts() ?? []).map { (found: UnforwardedPort) -> Diagnostic in
+      let (cause, remedy): (String, String) =
+        switch found.cause {
+        case .sysctl(let name): ("`\(name)` is 0", "run `sysctl \(name)=1`, and keep that in /etc/sysctl.d")
+        case .firewall(let obstacle): ("the firewall drops them in \(obstacle.place)", obstacle.forwarding(found))
+        }
+      return warning(
+        at: found.vip,
+        "\(found.group): this host does not forward clients of \(found.vip) on \(found.port) to the container at "
+          + "\(found.container): \(cause)",
+        (found.mayBeIntended ? "if clients use that port, " : "") + remedy
+      )
+    }
   }
 
   // MARK: The host's programs
