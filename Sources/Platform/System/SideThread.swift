@@ -23,6 +23,12 @@ package enum SideThread {
     return code == 0
   }
 
+  /// Gives the calling thread the ordinary policy. It has inherited that of its creator, which may be real-time.
+  package static func leaveRealtime() {
+    var ordinary = sched_param()
+    pthread_setschedparam(pthread_self(), SCHED_OTHER, &ordinary)
+  }
+
   private final class ThreadBody: Sendable {
     let body: @Sendable () -> Void
     init(_ body: @escaping @Sendable () -> Void) { self.body = body }

@@ -46,6 +46,12 @@ import Testing
     }
   }
 
+  @Test func `a port that neither node forwards does not hold up a reboot`() {
+    var status = status(master: "beta")
+    for index in 0...1 { status.groups[0].nodes[index].unforwardedVIP = "192.0.2.10" }
+    #expect(maintenance.progress(in: status) == .done)
+  }
+
   @Test func `both wait for the cloud`() {
     var status = status(master: "beta")
     status.groups[0].nodes[1].awaitsCloud = true
@@ -54,13 +60,14 @@ import Testing
     }
   }
 
-  @Test(arguments: ["provider", "hook", "program", "BGP", "no node"])
+  @Test(arguments: ["provider", "hook", "program", "BGP", "forward", "no node"])
   func `no reboot is advised while the successor does not serve`(fault: String) {
     var status = status(master: "beta")
     switch fault {
     case "provider": (status.groups[0].nodes[1].providerFails, status.groups[0].nodes[1].awaitsCloud) = (true, true)
     case "hook": status.groups[0].nodes[1].failedHooks = ["master"]
     case "program": status.groups[0].nodes[1].lacksPrograms = true
+    case "forward": status.groups[0].nodes[1].unforwardedVIP = "192.0.2.10"
     case "BGP": status.groups[0].nodes[1].unrouted = 1
     default: status.groups[0].master = nil
     }

@@ -14,7 +14,8 @@ package struct ReachNote: Hashable, Codable, Sendable {
     case done
     /// The sender has no finding about the group any more.
     case cleared
-    /// The master's own address answers the sender, and the VIP does not.
+    /// The master's own address answers the sender, and the VIP does not. A sender that names itself as master does not
+    /// forward the VIP's clients to its containers, whatever its state.
     case unanswered
     /// The VIP answers ARP or neighbour discovery, but no ping.
     case unpinged

@@ -17,6 +17,7 @@ final class HostEffects {
   private let pinger: VIPPinger
   let reception: ReceptionService
   let vipCheck: VIPCheck
+  let publishedPorts: PublishedPortWatch
   private let routers: VirtualRouters
   let speaker: HostSpeaker
   let lease: HostLease
@@ -57,6 +58,7 @@ final class HostEffects {
     pinger = VIPPinger(kernel, services.journal)
     reception = ReceptionService(kernel)
     vipCheck = VIPCheck(kernel, pinger)
+    publishedPorts = PublishedPortWatch(services.journal)
     routers = VirtualRouters(kernel, services.journal)
     speaker = HostSpeaker(guardian.program, services.journal)
     network = HostNetwork(kernel, lease, services.journal)
@@ -69,7 +71,7 @@ final class HostEffects {
     programs = HostPrograms(services.journal)
     parts = [
       programs, neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers, conntrack,
-      vipCheck,
+      vipCheck, publishedPorts,
     ]
   }
 
@@ -81,8 +83,7 @@ final class HostEffects {
     switch effect {
     // These are handled elsewhere: `limit` by the runner, `answer` by the driver, and the rest by `NodeEffects`.
     case .limit, .answer, .send, .keepTerm, .keepOwner, .keepRole, .keepHandoverOnly, .keepInterval, .keepVoters,
-      .keepFiles,
-      .keepMaintenance, .keepSharedFailures:
+      .keepFiles, .keepMaintenance, .keepSharedFailures:
       break
     case .keepSockets(let group, let isOn): drains.keepSockets(of: group, isOn)
     case .allowAddresses(let until): kernel.deadline = until
@@ -139,6 +140,7 @@ final class HostEffects {
       latency.note(event, at: BootClock.now, lastHeard: driver.lastHeard, removalTime: driver.removalTime)
     case .left:
       programs.stop()
+      publishedPorts.stop()
       lease.leave(isClean: network.present.isEmpty)
     }
     return nil

@@ -40,7 +40,7 @@ final class NodeEffects: EffectHandler {
     self.didLeave = didLeave
     outages = OutageExchange(node: node, services.journal)
     serverDrains = DrainExchange(adopt: services.balancing.adopt)
-    reach = ReachExchange(host?.vipCheck, outages)
+    reach = ReachExchange(host?.vipCheck, host?.publishedPorts, outages)
     events = EventBatch { services.journal.note($0) }
   }
 

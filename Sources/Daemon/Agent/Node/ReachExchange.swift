@@ -34,8 +34,11 @@ final class ReachExchange: ReachMessenger {
 
   /// Nil for a witness.
   private let check: VIPCheck?
+  private let publishedPorts: PublishedPortWatch?
   private let outages: OutageExchange
   private var verdicts: [Key: Verdict] = [:]
+  /// The VIPs whose clients a node would not forward to its containers, by its own account.
+  private var unforwarded: [Key: (vip: IPAddress, expires: Instant)] = [:]
   private var waits: [Wait] = []
   /// The latest requests of peers, which repeat them until they hear the result.
   private var served: [(number: UInt32, isDone: Bool)] = []
@@ -51,8 +54,9 @@ final class ReachExchange: ReachMessenger {
   private static let mostPerHeartbeat: Int = 5
   private static let mostServed: Int = 64
 
-  init(_ check: VIPCheck?, _ outages: OutageExchange) {
-    (self.check, self.outages) = (check, outages)
+  init(_ check: VIPCheck?, _ publishedPorts: PublishedPortWatch?, _ outages: OutageExchange) {
+    (self.check, self.publishedPorts, self.outages) = (check, publishedPorts, outages)
+    publishedPorts?.messenger = self
     check?.messenger = self
   }
 
@@ -75,6 +79,9 @@ final class ReachExchange: ReachMessenger {
 
   func report(to snapshot: inout Snapshot, _ driver: NodeDriver) {
     for (group, finding) in findings(driver) { snapshot.unansweredVIPs[group] = finding.report }
+    for (key, entry) in unforwarded where BootClock.now < entry.expires {
+      snapshot.unforwardedVIPs[key.group, default: [:]][key.asker] = entry.vip
+    }
   }
 
   // MARK: Heartbeats
@@ -133,6 +140,10 @@ final class ReachExchange: ReachMessenger {
         waits[index].awaited.remove(sender)
       }
       review(driver)
+    case .cleared where note.master == WireID(name: sender): unforwarded[Key(group: note.group, asker: sender)] = nil
+    case .unanswered where note.master == WireID(name: sender):
+      guard driver.settings(of: note.group) != nil, let vip = note.addresses.first else { return }
+      unforwarded[Key(group: note.group, asker: sender)] = (vip, now + Self.lifetime)
     case .cleared:
       if verdicts.removeValue(forKey: Key(group: note.group, asker: sender)) != nil { setTimer(driver) }
     case .unanswered, .unpinged:
@@ -167,7 +178,13 @@ final class ReachExchange: ReachMessenger {
 
   private func run(_ request: ReachNote, for driver: NodeDriver, completion: @escaping () -> Void) {
     let group: WireID? = request.group == WireID.none ? nil : request.group
-    check?.check(group, pings: request.kind == .pingRequest, for: driver, completion: completion)
+    var pending: Int = 2
+    let finish: () -> Void = {
+      pending -= 1
+      if pending == 0 { completion() }
+    }
+    publishedPorts?.check(for: driver, completion: finish)
+    check?.check(group, pings: request.kind == .pingRequest, for: driver, completion: finish)
   }
 
   // MARK: Findings

@@ -57,6 +57,7 @@ extension Snapshot {
     report.warnings += report.links.filter { $0.state == .silent }.map { $0.silence(on: settings.node.name) }
     report.unansweredVIP = unansweredVIPs[WireID(name: name)]
     if let finding = report.unreachableVIP { report.warnings.append(finding.text) }
+    report.warnings += report.nodes.compactMap(\.forwardingProblem)
     report.healthPort = healthPorts[WireID(name: name)]
     if let problem: String = report.healthPort?.problem { report.warnings.append(problem) }
     report.mode = group.settings.delivery.isAnycast ? .anycast : .failover

@@ -86,6 +86,9 @@ struct HostAccount {
       report.drainLoss = DrainLossReport(connections: loss.connections.map { Int($0) }, cause: loss.cause.text)
     }
     report.lacksPrograms = failures(in: group).map { $0.programs == .cannotTakeOver }
+    if group.records[index] != nil, host != nil {
+      report.unforwardedVIP = snapshot.unforwardedVIPs[WireID(name: group.settings.name)]?[report.node]?.description
+    }
     report.failedHooks = failures(in: group)?.hooks.map(\.rawValue)
     report.awaitsCloud = group.settings.delivery.provider == nil ? nil : group.records[index]?.awaitsCloud
     report.providerFails = group.settings.delivery.provider == nil ? nil : failures(in: group)?.hasProvider

@@ -38,6 +38,8 @@ package struct Snapshot: Sendable {
   package var unansweredEchoes: [String: [String]] = [:]
   /// The standbys' findings about the masters' VIPs, by group.
   package var unansweredVIPs: [WireID: UnansweredVIPReport] = [:]
+  /// A VIP whose clients a node does not forward to its containers, by group and by the node's name.
+  package var unforwardedVIPs: [WireID: [String: IPAddress]] = [:]
   /// Warnings about the VRRP advertisements that each group has received recently.
   package var routerWarnings: [WireID: [String]] = [:]
   package var isRealtime = false

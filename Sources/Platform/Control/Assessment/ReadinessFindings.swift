@@ -1,10 +1,27 @@
-// Findings about a master that clients may not reach, although it is eligible and its own probes of the service pass.
+// Findings about a node that clients may not reach, although it is eligible and its own probes of the service pass.
+
+extension GroupNodeReport {
+  package var forwardingProblem: String? {
+    unforwardedVIP.map { "\(node) does not forward clients of \($0) to its container; `baton check` there says why" }
+  }
+}
 
 extension GroupReport {
+  /// Why no master serves the clients of a published port. A former master that did not serve them either is not missed.
+  package func forwardingProblem(after former: String) -> String? {
+    let masters: [GroupNodeReport] = nodes.filter { $0.state == .master }
+    guard let master = masters.first, masters.allSatisfy({ $0.unforwardedVIP != nil }) else { return nil }
+    return master.node == former || member(former)?.unforwardedVIP == nil ? master.forwardingProblem : nil
+  }
+
   /// - Parameter node: The reporting node.
   func readinessFindings(on node: String) -> [Finding] {
     var list: [Finding] = []
     if let finding = unreachableVIP { list.add(.bad, finding.text, labels: [finding.master: "a VIP is unanswered"]) }
+    for member in nodes {
+      let severity: Finding.Severity = member.state == .master ? .bad : .warning
+      list.add(severity, member.forwardingProblem, labels: [member.node: "does not forward"])
+    }
     for member in nodes where member.state == .master {
       let isPostponed = rideThrough?.hooksWait == true && !probes.contains(where: \.kind.asksService)
       if member.awaitsHook == true || isPostponed {

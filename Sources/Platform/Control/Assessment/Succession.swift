@@ -107,6 +107,9 @@ extension GroupReport {
     }
     if needsVote(of: master) { return "\(start) the VIPs go down: quorum would be lost" }
     if next.unrouted ?? 0 > 0 { return "\(start) VIPs go down: \(next.node) has no BGP session for them" }
+    if let vip = next.unforwardedVIP {
+      return "\(start) \(next.node) takes over, but does not forward clients of \(vip)"
+    }
     if let missing = next.missingAddresses {
       return "\(start) VIPs go down: the configuration of \(next.node) lacks \(missing)"
     }

@@ -271,6 +271,8 @@ package struct GroupNodeReport: Codable, Hashable, Sendable {
   @Nullable package var providerFails: Bool? = nil
   /// Whether `before-promote`, `master` or the provider cannot run there; nil when it is not heard.
   @Nullable package var lacksPrograms: Bool? = nil
+  /// A VIP whose clients it does not forward to a container's published port; nil if none is known.
+  @Nullable package var unforwardedVIP: String? = nil
   /// Whether it is master, and the cloud is not known to point at it yet; nil without a provider.
   @Nullable package var awaitsCloud: Bool? = nil
   /// For how many of the addresses it has no BGP session; nil when it is not heard, and in a group without `bgp`.

@@ -65,6 +65,7 @@ struct DrainWait {
   private func outage(of report: GroupReport) -> String? {
     guard report.member(node)?.priority ?? 0 > 0 else { return nil }
     guard let name = report.master else { return "no node serves \(report.name)" }
+    if let problem = report.forwardingProblem(after: node) { return "\(report.name): \(problem)" }
     guard !report.isAnycast, let master = report.member(name) else { return nil }
     let start = "\(name) is master of \(report.name), but"
     if master.providerFails == true { return "\(start) its provider fails" }
@@ -131,9 +132,9 @@ struct DrainWait {
   func requireAnswers(_ daemon: DaemonOptions) throws {
     let status: StatusReport? = try daemon.ask { (client) throws(ControlError) in try client.checkVIPs(of: group) }
     for report in status?.groups ?? [] where report.member(node)?.priority ?? 0 > 0 {
-      guard let finding = report.unreachableVIP else { continue }
+      guard let problem = report.unreachableVIP?.text ?? report.forwardingProblem(after: node) else { continue }
       let hint: String = "clients may get no answer; repair that, or move \(report.name) to a node where the VIP works"
-      Terminal.complain("\(report.name): \(finding.text)", hint: hint)
+      Terminal.complain("\(report.name): \(problem)", hint: hint)
       throw Exit.failed
     }
   }

@@ -92,6 +92,6 @@ struct Handover: ParsableCommand {
   /// A node stays eligible while a probe with a `weight` fails, so the daemon does not refuse to move there.
   static func warning(after report: HandoverReport, in status: StatusReport) -> String? {
     guard let group = status.groups.first(where: { $0.name == report.group }) else { return nil }
-    return group.member(report.to).flatMap { group.serviceFailureText(on: $0) }
+    return group.member(report.to).flatMap { group.serviceFailureText(on: $0) ?? $0.forwardingProblem }
   }
 }

@@ -20,9 +20,7 @@ final class ProgramWatch: Sendable {
   init(_ programs: [NamedProgram], changed: @escaping @Sendable () -> Void) {
     self.changed = Mutex(changed)
     SideThread.start { [self] in
-      // The thread inherits the heartbeat loop's policy, which may be real-time.
-      var ordinary = sched_param()
-      pthread_setschedparam(pthread_self(), SCHED_OTHER, &ordinary)
+      SideThread.leaveRealtime()
       while self.changed.withLock({ $0 != nil }) { sleep(round(programs)) }
     }
   }
