@@ -17,11 +17,11 @@ package struct OutageLedger {
 
   private let node: String
   private let started: Instant
-  private var standings: [String: Standing] = [:]
+  private(set) var standings: [String: Standing] = [:]
   /// Since when each live peer has been heard without a break.
   private var heardSince: [String: Instant] = [:]
   private var symptoms: Symptoms
-  private var uncertainties = Uncertainties()
+  private(set) var uncertainties = Uncertainties()
   private var arrivals = Arrivals()
   private var links: [LinkSilence] = []
   /// The first of the successes that have followed a failure. Clients are served from then on, whatever `rise` is.
@@ -199,6 +199,12 @@ package struct OutageLedger {
     case .group(let group, .vipUnanswered(let master, let span)):
       let cause = OutageCause(.unknown, "\(master) stopped answering pings")
       standings[group, default: Standing()].begin(at: now - span, cause)
+    default: notePeer(event, at: now)
+    }
+  }
+
+  private mutating func notePeer(_ event: Event, at now: Instant) {
+    switch event {
     case .peerAlive(let peer): heardSince[peer] = now
     case .peerRestarted(let peer):
       lose(peer, at: now, OutageCause(.software, "the agent on \(peer) restarted"))
@@ -256,33 +262,6 @@ package struct OutageLedger {
     symptoms.shared = symptoms.shared.filter { groups.contains($0.key) }
     symptoms.firstFailures = symptoms.firstFailures.filter { probes($0.key) }
     recoveries = recoveries.filter { probes($0.key) }
-  }
-
-  /// Whether this node holds a group whose service fails here, or that has no route.
-  package func isFailing(_ group: String) -> Bool {
-    if case .here? = standings[group]?.holder { standings[group]?.outage != nil } else { false }
-  }
-
-  /// Whether this node holds a group, and has recorded no trouble of it.
-  private func isServing(_ group: String) -> Bool {
-    if case .here? = standings[group]?.holder { !isFailing(group) && !isUncertain(group) } else { false }
-  }
-
-  /// Whether this node has recorded that a group's clients may not be served.
-  package func isUncertain(_ group: String) -> Bool { uncertainties.open[group] != nil }
-
-  /// The outages of the groups held here that are not over.
-  package var ongoing: [MeasuredOutage] {
-    let outages: [MeasuredOutage] = standings.compactMap { group, standing in
-      guard let outage = standing.outage, isFailing(group) else { return nil }
-      return MeasuredOutage(groups: [group], from: outage.since, until: nil, cause: outage.cause)
-    }
-    return outages + uncertainties.ongoing
-  }
-
-  /// Whether a peer may be the master of a group, as far as is known here.
-  package func mayHold(_ group: String, _ peer: String) -> Bool {
-    [.unknown, .node(peer)].contains(standings[group]?.holder ?? .unknown)
   }
 
   private mutating func take(_ group: String, term: UInt64, because reason: Reason, at now: Instant) {

@@ -58,7 +58,8 @@ struct Symptoms {
     }
     for probe in health.probes where probe.isExcused {
       guard let since = start(of: probe.specification, in: group) else { continue }
-      return (since, OutageCause(.software, "probe \(probe.specification.name) fails on master \(node), but is excused"))
+      let text: String = "probe \(probe.specification.name) fails on master \(node), but is excused"
+      return (since, OutageCause(.software, text))
     }
     return nil
   }
