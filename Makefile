@@ -17,6 +17,7 @@ DEB = $(or $(PACKAGE),.build/baton_*.deb)
 # Prerequisites that are empty if the caller has named what is built already.
 BUILD_PROGRAMS = $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 BUILD_DEB = $(if $(PACKAGE),,deb)
+LAST_RELEASE = $(shell awk '/^[0-9]/ { print $$1; exit }' etc/packaging/previous-release)
 
 SIMULATE = .build-simulate/release/simulate
 # One thread in virtual time, which the tests run with all checks: a fifth faster without that for exclusive access.
@@ -324,3 +325,9 @@ measure-links: $(BUILD_PROGRAMS) needs-drill
 ## Measures five set-ups under keepalived, imported, and from `baton init`. Takes ten minutes.
 measure-setups: $(BUILD_PROGRAMS) needs-setups
 	Tests/System/Setups/run $(PROGRAMS) "$(CASES)"
+
+## Measures sick and crowded hosts, beside keepalived and the last release.
+# PREVIOUS=DIRECTORY has the programs of that release, if they are built already.
+measure-sick: $(BUILD_PROGRAMS) needs-sick
+	previous=$(or $(PREVIOUS),$$(Tests/System/Upgrade/build-release $(LAST_RELEASE))) && \
+	  Tests/System/Sick/run $(PROGRAMS) "$(CASES)" --previous "$$previous"
