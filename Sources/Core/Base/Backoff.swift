@@ -1,8 +1,6 @@
 // How long to wait before starting again what has died: not at all the first time, because each moment counts, and then
 // longer and longer, because what dies again at once will not be saved by haste.
 
-import Base
-
 /// The waits of a row of restarts.
 package struct Backoff: Hashable, Sendable {
   /// How many restarts there were in the present row.
