@@ -5,8 +5,13 @@
 package struct Backoff: Hashable, Sendable {
   /// How many restarts there were in the present row.
   package private(set) var restarts = 0
+  private let limit: Duration
 
-  package init() {}
+  package init(atMost limit: Duration = Backoff.longest) { self.limit = limit }
+
+  /// The backoff for the prober, the speaker, the helper and threads. They are cheap to start, and nothing stands in for
+  /// them.
+  package static let brief = Backoff(atMost: .seconds(1))
 
   /// The wait before the next start.
   ///
@@ -15,12 +20,12 @@ package struct Backoff: Hashable, Sendable {
     if life >= Self.longLife { restarts = 0 }
     restarts += 1
     guard restarts > 1 else { return .zero }
-    return Self.first.doubled(restarts - 2, atMost: Self.longest)
+    return Self.first.doubled(restarts - 2, atMost: limit)
   }
 
   /// The wait before the second restart of a row; it doubles from there.
   package static let first = Duration.milliseconds(100)
-  /// The longest wait.
+  /// The longest wait by default.
   package static let longest = Duration.seconds(10)
   /// A life that is long enough to end a row.
   package static let longLife = Duration.seconds(60)

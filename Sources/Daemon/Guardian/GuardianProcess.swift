@@ -129,7 +129,9 @@ package final class GuardianProcess {
       let rest = max(((deadline - BootClock.now).nanoseconds + 999_999) / 1_000_000, 0)
       milliseconds = milliseconds < 0 ? rest : min(rest, milliseconds)
     }
-    return poll(&polls, 2, Int32(clamping: milliseconds)) < 0 || polls[0].revents != 0
+    polls.wait(milliseconds: Int32(clamping: milliseconds))
+    // With a limit of no files at all, poll(2) tells nothing.
+    return polls[0].revents != 0 || polls[1].revents == 0
   }
 
   // MARK: Mail

@@ -75,7 +75,7 @@ final class Allowlist: Sendable {
     case .test(let arguments, let user): !isProber && names.programs.contains([user] + arguments)
     case .share(_, let group):
       !isProber && names.group.flatMap { (try? GroupDatabase(path: GroupDatabase.systemPath))?.id(of: $0) } == group
-    case .prober, .speaker, .raise, .leave: !isProber
+    case .prober, .speaker, .raise, .leave, .ping: !isProber
     }
   }
 

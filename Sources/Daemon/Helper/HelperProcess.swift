@@ -4,6 +4,7 @@
 //
 // Each request has a connection and a thread. Its processes end with the connection, so none outlives its agent.
 
+import Base
 import CLinux
 import ConfigFile
 import Glibc
@@ -37,6 +38,8 @@ package final class HelperProcess: Sendable {
 
   /// What `ps -e` and `top` show.
   package static let name = "baton-helper"
+  /// How often the helper gives a sign of life to its keeper or to systemd's watchdog.
+  static let signInterval: Duration = .seconds(2)
   /// How long a helper without a lifeline stays idle. A dead agent has been restarted by then, and
   /// within the runner's time a new helper has tested a program.
   private let idleTimeout: UInt32
@@ -65,6 +68,7 @@ package final class HelperProcess: Sendable {
   ///   - user: The user that may send requests, besides root.
   ///   - program: The executable, to start probers with.
   ///   - say: Logs a line.
+  ///   - alive: Gives a sign of life.
   ///   - end: Ends the process, when it is no longer needed.
   package static func run(
     listener: Int32,
@@ -74,6 +78,7 @@ package final class HelperProcess: Sendable {
     user: String?,
     program: Program,
     say: @escaping @Sendable (String) -> Void,
+    alive: () -> Void = {},
     end: @escaping @Sendable () -> Void
   ) {
     set_thread_name(duty == .runner ? "baton-scripts" : name)
@@ -108,12 +113,25 @@ package final class HelperProcess: Sendable {
       end
     )
     if let lifeline { helper.follow(lifeline) }
-    SideThread.start {
+    // Without the thread, the pages only stay mapped.
+    _ = SideThread.start {
       sleep(1)
       // Startup code is no longer needed, and requests page in the code that they use.
       Memory.releaseProgramText()
     }
+    helper.serveAll(on: listener, alive: alive)
+  }
+
+  private func serveAll(on listener: Int32, alive: () -> Void) {
+    var polls: [pollfd] = [pollfd(fd: listener, events: Int16(POLLIN), revents: 0)]
+    var signAt: Instant = BootClock.now
     while true {
+      if BootClock.now >= signAt {
+        alive()
+        signAt = BootClock.now + Self.signInterval
+      }
+      polls.wait(until: signAt)
+      guard polls[0].revents != 0 else { continue }
       let client = accept(listener, nil, nil)
       guard client >= 0 else {
         // The listener was shut.
@@ -123,20 +141,18 @@ package final class HelperProcess: Sendable {
         continue
       }
       let connection = HelperConnection(owning: client)
-      if let peer = connection.peer, helper.clients.contains(peer.user) { helper.serve(connection) }
+      if let peer = connection.peer, clients.contains(peer.user) { serve(connection) }
     }
   }
 
   /// Ends once the lifeline has hung up and the last connection is closed. The connections still count, because their
   /// programs have to be killed first.
   private func follow(_ lifeline: Int32) {
-    let watch: @Sendable () -> Void = { [self] in
-      var look = pollfd(fd: lifeline, events: 0, revents: 0)
-      while poll(&look, 1, -1) <= 0 {}
+    SideThread.insist { [self] in
+      while !waitForEvent(on: lifeline, 0) {}
       connections.withLock { $0.areLast = true }
       endIfIdle()
     }
-    while !SideThread.start(watch) { usleep(100_000) }
   }
 
   /// Under the lock, so that no program is started for a new connection meanwhile.
@@ -173,7 +189,8 @@ package final class HelperProcess: Sendable {
         continue
       }
       do throws(Errno) {
-        try check(request, isProber)
+        // A check may wait for the configuration's disk, and a new helper would do no better.
+        if request != .ping || isProber { try check(request, isProber) }
         try perform(request, for: connection, descriptors)
       } catch {
         // Tests repeat, and the agent reports their results.
@@ -224,6 +241,9 @@ package final class HelperProcess: Sendable {
     case .speaker:
       guard let timer = descriptors.first else { throw Errno(code: EPROTO) }
       hold(try start(.speaker, with: timer, for: connection), for: connection)
+    case .ping:
+      try runner?.ping()
+      connection.answer()
     case .leave: connections.withLock { $0.areLast = true }
     case .raise(let thread):
       guard let peer = connection.peer?.process, access("/proc/\(peer)/task/\(thread)", F_OK) == 0 else {
@@ -271,7 +291,7 @@ package final class HelperProcess: Sendable {
     var hasEnded = false
     var polls = [child.end, connection.number].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
     while true {
-      _ = poll(&polls, 2, -1)
+      polls.wait()
       if polls[0].revents != 0 {
         polls[0] = pollfd(fd: -1, events: 0, revents: 0)
         hasEnded = true
@@ -289,13 +309,13 @@ package final class HelperProcess: Sendable {
   /// Starts a prober, which ends with the connection that asked for it.
   private func startProber(for connection: HelperConnection) throws(Errno) {
     let (line, itsLine) = try Self.pair(SOCK_SEQPACKET)
-    let requests = HelperConnection(owning: line)
     let pid: pid_t
     do {
       defer { close(itsLine) }
+      let requests = HelperConnection(owning: line)
+      guard SideThread.start({ [self] in answerAll(of: requests, isProber: true) }) else { throw Errno.noThread }
       pid = try start(.prober, with: itsLine, for: connection)
     }
-    SideThread.start { [self] in answerAll(of: requests, isProber: true) }
     hold(pid, for: connection)
   }
 

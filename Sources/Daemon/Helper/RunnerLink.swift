@@ -57,8 +57,17 @@ final class RunnerLink: Sendable {
         let remedy: String = FileAdvice.remedy(for: weakness, among: weaknesses, of: .program)
         throw ProgramFault.confined("\(weakness); \(remedy)").answer
       }
+    case .ping: break
     case .open, .look, .connect, .prober, .speaker, .raise, .share, .leave:
       throw Errno(code: EPERM, detail: "the runner only runs programs")
+    }
+  }
+
+  /// Throws if the runner is in use and does not answer. It is not started for this.
+  func ping() throws(Errno) {
+    guard hold.withLock({ $0?.isOpen == true }) else { return }
+    guard (try? HelperConnection(to: path, seconds: 2).ask(.ping)) != nil else {
+      throw Errno(code: EAGAIN, detail: "baton-scripts does not answer")
     }
   }
 
@@ -96,7 +105,7 @@ final class RunnerLink: Sendable {
     defer { for end in ends { end.hangUp() } }
     var polls: [pollfd] = ends.map { pollfd(fd: $0.number, events: Int16(POLLIN), revents: 0) }
     while true {
-      guard poll(&polls, 2, -1) > 0 else { continue }
+      polls.wait()
       for side in 0...1 where polls[side].revents != 0 {
         let bytes: [UInt8] = ends[side].receiveBytes()
         guard !bytes.isEmpty else { return }

@@ -17,7 +17,7 @@ struct WitnessAllowlist: Sendable {
     case .open(let file), .look(let file):
       guard isInside(file) || isKey(file) else { throw Errno(code: EPERM, detail: "it is not a file of \(path)") }
       try checkNoDetour(to: file)
-    case .leave: break
+    case .leave, .ping: break
     case .connect, .run, .test, .prober, .speaker, .raise, .share:
       throw Errno(code: EPERM, detail: "a witness's helper only opens files")
     }

@@ -105,15 +105,18 @@ package final class ProbeRunner: Sendable {
   ///
   /// - Parameters:
   ///   - vips: Each group's VIPs, on which a full service must have clients.
+  ///   - strictGroups: The groups whose own probes fail if there is no prober for long. All others keep their verdicts.
   ///   - atOnce: How many attempts may be under way.
   package func update(
     _ specifications: [ProbeKey: ProbeSpecification],
     vips: [String: Set<IPAddress>] = [:],
+    strictGroups: Set<String> = [],
     atOnce: Int = ProbeLoad.defaultAtOnce
   ) {
     loop.execute { [self] in
       results.value.handOver()
       turns.value.setLimit(atOnce)
+      prober.value?.strictGroups = strictGroups
       var next: [ProbeKey: ScheduledProbe] = [:]
       for (key, specification) in specifications {
         if let running = probes.value[key], running.runs(specification) { next[key] = running }
@@ -121,14 +124,14 @@ package final class ProbeRunner: Sendable {
       for (key, old) in probes.value where next[key] == nil { old.stop() }
       var added: [ScheduledProbe] = []
       for (key, specification) in specifications where next[key] == nil {
-        let isOwn: Bool = key.node == nil && key.server == nil
+        let owner: String? = key.node == nil && key.server == nil ? key.group : nil
         let probe = ScheduledProbe(specification, on: loop, turns: turns.value, luck: luck) {
           [loop, watching, prober] take in
           makeClient(
             for: specification,
             watching: watching,
             by: prober.value,
-            isOwn: isOwn,
+            ownedBy: owner,
             on: loop,
             report: take
           )
@@ -183,6 +186,11 @@ package final class ProbeRunner: Sendable {
       prober.value?.onNews = news
       prober.value?.onState = state
     }
+  }
+
+  /// Sets the callback that learns why no prober works, or with nil that one does. It is called on the runner's thread.
+  package func hearProber(_ problem: @escaping @Sendable (String?) -> Void) {
+    loop.execute { [prober] in prober.value?.onProblem = problem }
   }
 
   /// Passes each probe's recent results to `completion`, on the runner's thread.

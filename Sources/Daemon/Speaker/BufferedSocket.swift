@@ -49,11 +49,3 @@ final class BufferedSocket {
     return count == 0 ? nil : bytes
   }
 }
-
-extension [pollfd] {
-  /// Waits until a descriptor is ready or the deadline passes.
-  package mutating func wait(until deadline: Instant) {
-    let milliseconds: Int64 = (Swift.max((deadline - BootClock.now).nanoseconds, 0) + 999_999) / 1_000_000
-    _ = poll(&self, nfds_t(count), Int32(clamping: milliseconds))
-  }
-}

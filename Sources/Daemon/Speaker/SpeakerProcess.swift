@@ -42,7 +42,8 @@ package final class SpeakerProcess {
   /// Is the speaker until the agent is gone. The process has given up its rights before.
   package static func run(stream: Int32, timer: Int32) {
     set_thread_name(name)
-    SideThread.start {
+    // Without the thread, the pages only stay mapped.
+    _ = SideThread.start {
       sleep(1)
       Memory.releaseProgramText()
     }

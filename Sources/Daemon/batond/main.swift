@@ -42,10 +42,12 @@ func runHelper(_ duty: HelperProcess.Duty, _ options: AgentOptions, _ program: P
   // No service manager would start another one, or end this one.
   let isOnItsOwn: Bool = options.helper?.hasPrefix("@") == true
   let lifeline: Int32? = isOnItsOwn ? Program.given(1) : nil
+  let alive: @Sendable () -> Void
   if isOnItsOwn {
-    set_thread_name("baton-keeper")
-    Memory.releaseProgramText()
-    keep_worker(lifeline ?? -1)
+    alive = Keeper.run(lifeline: lifeline ?? -1)
+  } else {
+    let manager = ServiceManager()
+    alive = { manager.alive() }
   }
   HelperProcess.run(
     listener: Program.first,
@@ -55,6 +57,7 @@ func runHelper(_ duty: HelperProcess.Duty, _ options: AgentOptions, _ program: P
     user: options.user,
     program: program,
     say: { logger.warning("\($0)") },
+    alive: alive,
     end: { exit(0) }
   )
 }

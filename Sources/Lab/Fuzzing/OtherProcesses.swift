@@ -23,7 +23,7 @@ enum OtherProcesses {
       case .open(let path), .look(let path), .connect(let path), .share(let path, _): [path]
       case .run(let arguments, let user, let variables): arguments + [user] + variables
       case .test(let arguments, let user): arguments + [user]
-      case .prober, .speaker, .raise, .leave: []
+      case .prober, .speaker, .raise, .leave, .ping: []
       }
     try promise(words.allSatisfy { !$0.utf8.contains(0) }, "a zero byte in \(words)")
     if case .run(let arguments, _, _) = request { try promise(!arguments.isEmpty, "a run without a program") }

@@ -7,11 +7,8 @@
 #include <grp.h>
 #include <linux/audit.h>
 #include <linux/seccomp.h>
-#include <poll.h>
-#include <signal.h>
 #include <stddef.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 
 static int set_capabilities(uint64_t effective) {
   struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
@@ -47,29 +44,6 @@ int keep_capabilities(uint64_t capabilities) {
   for (int number = 0; number < 64; number++)
     if (capabilities >> number & 1 && prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, number, 0, 0) < 0) return -1;
   return 0;
-}
-
-// Waits until the worker has ended or the lifeline has hung up. A worker that is stopped then could not end by itself.
-static void watch_worker(pid_t worker, int lifeline) {
-  int end = open_process(worker);
-  if (end < 0) return;
-  struct pollfd polls[] = {{.fd = end, .events = POLLIN}, {.fd = lifeline}};
-  while (poll(polls, 2, -1) < 0 && errno == EINTR) continue;
-  if (polls[1].revents != 0) kill(worker, SIGCONT);
-  close(end);
-}
-
-void keep_worker(int lifeline) {
-  while (1) {
-    pid_t worker = fork();
-    // Without a child, this process works itself.
-    if (worker <= 0) return;
-    watch_worker(worker, lifeline);
-    int status = 0;
-    while (waitpid(worker, &status, 0) < 0 && errno == EINTR) continue;
-    if (WIFEXITED(status)) _exit(WEXITSTATUS(status));
-    usleep(10000);
-  }
 }
 
 #if defined(__x86_64__)

@@ -1,11 +1,15 @@
 // Threads beside the event loops: for what waits in the kernel, or may hang there.
 
+import Base
 import Glibc
+import Synchronization
 
 /// Threads that are never waited for.
 package enum SideThread {
-  /// Starts one; false when the system has no thread to give.
-  @discardableResult
+  /// The children for which there was no thread to wait.
+  private static let unreaped = Mutex<[pid_t]>([])
+
+  /// Starts a thread, and returns false if the system has none to give.
   package static func start(_ body: @escaping @Sendable () -> Void) -> Bool {
     let box = Unmanaged.passRetained(ThreadBody(body))
     var thread = pthread_t()
@@ -27,6 +31,26 @@ package enum SideThread {
   package static func leaveRealtime() {
     var ordinary = sched_param()
     pthread_setschedparam(pthread_self(), SCHED_OTHER, &ordinary)
+  }
+
+  /// Starts a thread, and waits for as long as the system has none to give. Only a starting program may wait like that.
+  package static func insist(_ body: @escaping @Sendable () -> Void) {
+    var backoff: Backoff = .brief
+    while !start(body) {
+      if backoff.restarts == 1 {
+        _ = try? WholeFile.write("no thread can be started; waiting for a free process\n".utf8, to: STDERR_FILENO)
+      }
+      backoff.pause(afterLife: .zero)
+    }
+  }
+
+  /// Reaps a child without waiting for its end. If there is no thread for that, a later call reaps it.
+  package static func reap(_ child: pid_t) {
+    let isAwaited: Bool = start { while waitpid(child, nil, 0) < 0 && errno == EINTR {} }
+    unreaped.withLock { (children: inout [pid_t]) in
+      if !isAwaited { children.append(child) }
+      children.removeAll { waitpid($0, nil, WNOHANG) != 0 }
+    }
   }
 
   private final class ThreadBody: Sendable {

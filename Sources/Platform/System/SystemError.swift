@@ -21,6 +21,9 @@ package struct Errno: Error, Hashable, Sendable {
   /// error, the caller must tell the two apart.
   package var isShortage: Bool { [EMFILE, ENFILE, ENOMEM, ENOBUFS, EAGAIN].contains(code) }
 
+  /// The cause when `SideThread.start` returns false.
+  package static let noThread = Errno(code: EAGAIN, detail: "no thread can be started")
+
   /// The cause of the system call that failed just now on this thread.
   package static var current: Errno { Errno(code: errno) }
 }

@@ -112,7 +112,7 @@ final class AgentWatch: Sendable {
       self?.serviceRecords.withLock { $0 = ((isFirst ? [] : $0) + news).suffix(ControlProtocol.maximumEventLimit) }
       if isFirst { self?.hasEarlierRecords.withLock { $0 = false } }
     }
-    SideThread.start { [weak self] in
+    SideThread.insist { [weak self] in
       var reviewed: (last: EventRecord?, at: ContinuousClock.Instant)?
       while self != nil {
         sleep(1)
@@ -125,7 +125,7 @@ final class AgentWatch: Sendable {
         if self?.reviewAvailability() == true { reviewed = (last, .now) }
       }
     }
-    SideThread.start { [weak self] in
+    SideThread.insist { [weak self] in
       // The configuration in which there were none.
       var without: String?
       while self != nil {
@@ -184,7 +184,7 @@ final class AgentWatch: Sendable {
     _ take: @escaping @Sendable (inout AgentView, Response, _ isFirst: Bool) throws(ControlError) -> Void
   ) {
     let client = client
-    SideThread.start { [weak self] in
+    SideThread.insist { [weak self] in
       while self != nil {
         var isFirst = true
         do throws(ControlError) {

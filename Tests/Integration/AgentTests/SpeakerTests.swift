@@ -120,7 +120,7 @@ struct SpeakerTests {
       socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends)
       let other: Int32 = ends[1]
       if hangs.withLock({ exchange(&$0, with: false) }) { return StartedProber(stream: ends[0]) { close(other) } }
-      SideThread.start { SpeakerProcess(agent: MessageStream(owning: other), lease: timer).run() }
+      SideThread.insist { SpeakerProcess(agent: MessageStream(owning: other), lease: timer).run() }
       return StartedProber(stream: ends[0]) {}
     }
     try #require(link.begin(start, report: report))

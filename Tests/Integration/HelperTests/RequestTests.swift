@@ -51,7 +51,7 @@ private final class Harness: Sendable {
     )
     let name = try #require(SocketName(path: socket))
     try #require(name.with { bind(listener, $0, $1) } == 0 && listen(listener, 8) == 0)
-    SideThread.start { [listener, directory, refusals] in
+    SideThread.insist { [listener, directory, refusals] in
       HelperProcess.run(
         listener: listener,
         configuration: directory + "/baton.yaml",
@@ -216,7 +216,7 @@ private final class Harness: Sendable {
 
   @Test func `a request survives its way`() {
     let requests: [HelperRequest] = [
-      .open("/a b"), .look("/"), .connect("/run/x"), .prober, .speaker, .leave, .raise(thread: 7),
+      .open("/a b"), .look("/"), .connect("/run/x"), .prober, .speaker, .leave, .ping, .raise(thread: 7),
       .share(path: "/run/y", group: 4), .test(arguments: ["/a", ""], user: "u"),
       .run(arguments: ["/a", "", "b c"], user: "u", variables: ["BATON_A=", "BATON_B=x y"]),
       .run(arguments: ["/a"], user: "1:2", variables: []),

@@ -21,7 +21,7 @@ struct UnreadRequestTests {
     if conduct == .closesAtOnce {
       close(helper)
     } else {
-      SideThread.start {
+      SideThread.insist {
         let connection = HelperConnection(owning: helper)
         var look = pollfd(fd: helper, events: Int16(POLLIN), revents: 0)
         _ = poll(&look, 1, 10_000)

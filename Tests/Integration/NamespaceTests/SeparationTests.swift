@@ -45,6 +45,30 @@ extension BatonTests {
       }
     }
 
+    @Test("A helper that hangs, with its prober, is named and replaced, and no probe fails")
+    func hungHelper() throws {
+      try Cluster.inLab { pair in
+        var plan = DaemonPlan()
+        let pace = "interval: 500ms, timeout: 500ms"
+        plan.probes = "{ script: { exec: [/bin/true], \(pace) }, port: { tcp: \"127.0.0.1:80\", \(pace) } }"
+        try pair.startServices()
+        for host in pair.hosts {
+          try pair.write(plan, on: host)
+          try pair.start(on: host)
+        }
+        try pair.waitUntilSettled(master: pair.alpha)
+        let mark = try pair.mark()
+        for name in ["baton-helper", "baton-prober"] { try #require(try Self.process(name, of: pair)).signal(SIGSTOP) }
+        try pair.wait(for: "the status to name both", atMost: .seconds(20)) {
+          pair.status(of: pair.alpha).map { $0.helperProblem != nil && $0.proberProblem != nil } ?? false
+        }
+        try pair.wait(for: "both to be back", atMost: .seconds(30)) {
+          pair.status(of: pair.alpha).map { $0.helperProblem == nil && $0.proberProblem == nil } ?? false
+        }
+        pair.expectSameMaster(since: mark)
+      }
+    }
+
     @Test(
       "Nothing outlives agent and guardian, whatever happened before",
       arguments: zip(

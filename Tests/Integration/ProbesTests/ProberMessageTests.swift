@@ -45,7 +45,8 @@ import Testing
     let messages: [ProberMessage] = [
       .open(1, .http(http), timeout: .milliseconds(900)), .ask(.max, isWatched: true), .ask(0, isWatched: false),
       .open(2, .http(http), timeout: .seconds(1), renewal: .zero), .yield(3), .makeRoom(3), .sign(6, .answersHeld),
-      .close(4), .step(5, "connected"), .sign(6, .closedUnread), .sign(6, .connecting), .sign(6, .unanswered(port: 9)),
+      .ping, .close(4), .step(5, "connected"), .sign(6, .closedUnread), .sign(6, .connecting),
+      .sign(6, .unanswered(port: 9)),
     ]
     for message in messages { #expect(try carry(message) == message) }
   }

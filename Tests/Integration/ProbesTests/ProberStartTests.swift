@@ -1,5 +1,7 @@
-// A prober may be slow to start, but is replaced if it hangs after its first message. Without a replacement, probes fail.
+// A prober may be slow to start, but is replaced if it hangs after its first message. Without a replacement, only the
+// own probes of strict groups fail.
 
+import Etcd
 import Glibc
 import Health
 import NIOCore
@@ -45,6 +47,7 @@ extension ProbeTests {
       let port = try RefusingPort()
       let target = try endpoint(port.number)
       let own = ProbeKey(group: "web", probe: "tcp")
+      let lenient = ProbeKey(group: "mail", probe: "tcp")
       let (peer, server) = (
         ProbeKey(group: "web", probe: "tcp", node: "beta"), ProbeKey(group: "web", probe: "tcp", server: target)
       )
@@ -55,7 +58,7 @@ extension ProbeTests {
       )
       defer { runner.stop() }
       let probe = tcpProbe(target, interval: .milliseconds(50), timeout: .milliseconds(10))
-      runner.update([own: probe, peer: probe, server: probe])
+      runner.update([own: probe, lenient: probe, peer: probe, server: probe], strictGroups: ["web"])
       var results = Results(stream)
       while prober.starts == 0 { _ = try await results.next() }
       try prober.say(.step(1, "connecting"))
@@ -70,18 +73,43 @@ extension ProbeTests {
       prober.exit()
       while !"\(outcome)".contains("EACCES") { outcome = try await results.next(of: own).outcome }
       #expect(outcome.isEvidence)
-      for other in [peer, server, peer, server] {
+      for other in [lenient, peer, server, lenient, peer, server] {
         outcome = try await results.next(of: other).outcome
         #expect(!outcome.isEvidence)
       }
 
       prober.refuses.store(false, ordering: .sequentiallyConsistent)
       while prober.starts == 1 { _ = try await results.next() }
-      for number in UInt32(1)...3 { try prober.say(.result(number, ProbeResult(outcome: .passed(.zero)))) }
+      for number in UInt32(1)...4 { try prober.say(.result(number, ProbeResult(outcome: .passed(.zero)))) }
       while !outcome.isSuccess { outcome = try await results.next(of: own).outcome }
       // The next hang has a grace of its own.
       outcome = try await results.next(of: own).outcome
       #expect(!outcome.isEvidence)
+    }
+
+    @Test(.timeLimit(.minutes(1))) func aProberThatOnlyServesAnArbiterIsReplacedAndNamed() async throws {
+      let prober = SilentProber()
+      let runner = ProbeRunner(
+        watching: watchesNothing,
+        prober: { () throws(Errno) in try prober.start() },
+        report: { _ in }
+      )
+      defer { runner.stop() }
+      let (stream, continuation) = AsyncStream.makeStream(of: String.self)
+      var problems = stream.makeAsyncIterator()
+      runner.hearProber { continuation.yield($0 ?? "none") }
+      let identity = Claimant.Identity(node: "alpha", incarnation: 1, prefix: "/baton/shop/", span: .seconds(2))
+      runner.arbitrate((identity, EtcdSettings(endpoints: [])))
+      #expect(await problems.next() == "the prober does not answer")
+      #expect(prober.ends.load(ordering: .sequentiallyConsistent) == 1)
+
+      prober.refuses.store(true, ordering: .sequentiallyConsistent)
+      prober.exit()
+      while let problem = await problems.next(), !problem.contains("EACCES") {}
+      prober.refuses.store(false, ordering: .sequentiallyConsistent)
+      while prober.starts == 1 { try await Task.sleep(for: .milliseconds(10)) }
+      try prober.say(.ping)
+      #expect(await problems.next() == "none")
     }
 
     @Test(.timeLimit(.minutes(1))) func aSlowStartOrALateAnswerIsNoHang() async throws {

@@ -7,6 +7,7 @@ try_scripts() {
   try "scripts: the drop-in restores the sandbox" with_hook restores_sandbox
   try "scripts: a drop-in for the helper" with_hook warns_of_drop_in
   try "scripts: after deaths, and at shutdown" with_hook runs_to_the_end
+  try "scripts: after the helper and the runner hang" with_hook survives_hangs
   # The scores depend on the version of systemd.
   [ "$1" != bookworm ] || try "scripts: exposure of the other units" keeps_exposure
 }
@@ -118,6 +119,23 @@ runs_to_the_end() {
   lab_boot alpha
   within 10 is_master alpha
   fails beta_sees_fault
+}
+
+# The watchdogs leave both alone while they work.
+survives_hangs() {
+  local name former
+  use_hook ~root/bin/hook
+  hook_is_free
+  for name in baton-helper baton-scripts; do
+    former=$(lab_on alpha pgrep -o -x "$name")
+    sleep 12
+    lab_on alpha kill -STOP "$former"
+    within 8 alpha_says diagnose "has no working helper"
+    within 40 fails lab_on alpha kill -0 "$former"
+    use_hook ~root/bin/hook
+    hook_is_free
+    is_master alpha
+  done
 }
 
 # exposure UNIT: the score of `systemd-analyze security`, in tenths.

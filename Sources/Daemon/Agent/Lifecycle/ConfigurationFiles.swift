@@ -59,21 +59,29 @@ final class ConfigurationFiles: Sendable {
   /// - Parameter loop: The event loop that runs the timeout. It must not be the caller's thread.
   func readAgain(timedOn loop: any EventLoop) throws(ConfigurationErrors) -> ConfigurationSet {
     typealias Outcome = Result<ConfigurationSet, ConfigurationErrors>
-    let timeout = Diagnostic(
-      file: options.configuration,
-      position: .wholeFile,
-      severity: .error,
-      message: "it could not be read within \(Self.readTimeout.readable)",
-      suggestion: "check whether the disk hangs"
+    func failure(_ message: String, _ suggestion: String) -> Outcome {
+      let path: String = options.configuration
+      let cause = Diagnostic(
+        file: path,
+        position: .wholeFile,
+        severity: .error,
+        message: message,
+        suggestion: suggestion
+      )
+      return .failure(ConfigurationErrors([cause]))
+    }
+    let overdue: Outcome = failure(
+      "it could not be read within \(Self.readTimeout.readable)",
+      "check whether the disk hangs"
     )
-    let overdue: Outcome = .failure(ConfigurationErrors([timeout]))
     let outcome: EventLoopPromise<Outcome> = loop.makePromise()
     let timer: Scheduled<Void> = loop.scheduleTask(in: TimeAmount(Self.readTimeout)) { outcome.succeed(overdue) }
     defer { timer.cancel() }
-    SideThread.start { [self] in
+    let isStarted: Bool = SideThread.start { [self] in
       // If the timeout has already fulfilled the promise, this result is ignored.
       outcome.succeed(Outcome { () throws(ConfigurationErrors) in try read(hostName: HostName.current) })
     }
+    if !isStarted { outcome.succeed(failure("no thread could be started to read it", "check the limit of processes")) }
     return try ((try? outcome.futureResult.wait()) ?? overdue).get()
   }
 
@@ -82,7 +90,7 @@ final class ConfigurationFiles: Sendable {
 
   /// Polls the files on a new thread, and calls `changed` when they have changed or a refused file is due for a retry.
   func watch(_ changed: @escaping @Sendable () -> Void) {
-    SideThread.start { [self] in
+    SideThread.insist { [self] in
       for look in 1... {
         sleep(Self.secondsBetweenLooks)
         let now: [String: Stamp] = stamps()

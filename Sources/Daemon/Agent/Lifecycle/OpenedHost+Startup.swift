@@ -35,7 +35,7 @@ extension OpenedHost {
   private static func watch(_ guardian: GuardianLink, _ services: Services, _ manager: ServiceManager) {
     let journal = services.journal
     if let memory = guardian.program.memory, let flight = FlightMemory.flight(in: memory) {
-      SideThread.start { [flights = services.flights] in _ = try? flights.keep(flight, because: "the agent died") }
+      SideThread.insist { [flights = services.flights] in _ = try? flights.keep(flight, because: "the agent died") }
     }
     if let report = guardian.crashReport { journal.note(.agentDied(report)) }
     guardian.begin(under: manager) { news in

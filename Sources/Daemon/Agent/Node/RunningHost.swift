@@ -19,6 +19,7 @@ struct RunningHost {
   /// Whether the lease gate is in force.
   private let isGated: Bool
   private let load: ProbeLoadWatch
+  private let helper: HelperWatch
   private let stranded: StrandedClients
 
   /// Sends the guardian its cleanup plan, and routes network events and probe results to the node.
@@ -58,6 +59,8 @@ struct RunningHost {
       for line in warnings.news(in: results) { journal.warn(line) }
       for (_, result) in results { if let cause = result.shortage { journal.note(.shortage(cause)) } }
     }
+    probes.hearProber { services.show(proberProblem: $0) }
+    helper = HelperWatch(services)
     load = ProbeLoadWatch(probes, services)
     node.execute { [probes] in $0.connect(probes) }
   }
@@ -70,12 +73,20 @@ struct RunningHost {
   func probe(_ configuration: NodeConfiguration) {
     var vips: [String: Set<IPAddress>] = [:]
     for group in configuration.settings.groups { vips[group.name] = Set(group.virtualAddresses.map(\.address)) }
-    probes.update(configuration.settings.probeSpecifications, vips: vips, atOnce: configuration.probesAtOnce)
+    // An outdated verdict never moves these groups, so it could keep their VIPs on a dead or demoted service for good.
+    let strict: [GroupSettings] = configuration.settings.groups.filter { $0.followsPrimary || $0.delivery.isAnycast }
+    probes.update(
+      configuration.settings.probeSpecifications,
+      vips: vips,
+      strictGroups: Set(strict.map(\.name)),
+      atOnce: configuration.probesAtOnce
+    )
   }
 
   /// To be called when the node has left.
   func close() throws {
     host.guardian.rest()
+    helper.stop()
     try load.stop()
     stranded.finish()
     host.kernel.finish()

@@ -130,6 +130,10 @@ final class Services: Sendable {
     status.show(loaded: loaded, unapplied: unapplied, onDisk: onDisk)
   }
 
+  func show(proberProblem: String?) { status.show(proberProblem: proberProblem) }
+
+  func show(helperProblem: String?) { status.show(helperProblem: helperProblem) }
+
   /// Waits for the hooks to end, and for the state file, journal and log to be written.
   ///
   /// - Parameter manager: The service manager, which is asked for the time that the hooks may take.

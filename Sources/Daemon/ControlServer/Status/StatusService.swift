@@ -28,6 +28,7 @@ package final class StatusService: Sendable {
   private let started: Instant = BootClock.now
   private let connected: NIOLoopBoundBox<(any NodeAccess)?>
   private let files: NIOLoopBoundBox<(loaded: String?, unapplied: UnappliedFile?, upcoming: UpcomingAddresses)>
+  private let problems: NIOLoopBoundBox<(prober: String?, helper: String?)>
 
   package init(
     _ journal: JournalService,
@@ -42,6 +43,7 @@ package final class StatusService: Sendable {
     self.arbiter = arbiter
     self.eventLoop = eventLoop
     connected = .makeBoxSendingValue(nil, eventLoop: eventLoop)
+    problems = .makeBoxSendingValue((nil, nil), eventLoop: eventLoop)
     files = .makeBoxSendingValue((nil, nil, UpcomingAddresses(nil)), eventLoop: eventLoop)
   }
 
@@ -56,6 +58,16 @@ package final class StatusService: Sendable {
   package func show(loaded: String, unapplied: UnappliedFile?, onDisk: ClusterSettings?) {
     let upcoming = UpcomingAddresses(onDisk)
     eventLoop.execute { [files] in files.value = (loaded, unapplied, upcoming) }
+  }
+
+  /// Learns why no prober works, or with nil that one does. Any thread may call this.
+  package func show(proberProblem: String?) {
+    eventLoop.execute { [problems] in problems.value.prober = proberProblem }
+  }
+
+  /// Learns the same of the helper.
+  package func show(helperProblem: String?) {
+    eventLoop.execute { [problems] in problems.value.helper = helperProblem }
   }
 
   /// The node; throws while there is none.
@@ -107,6 +119,7 @@ package final class StatusService: Sendable {
     report.actions = actions.isEnabled
     report.bgp = BGPAccount(snapshot).report
     report.safetyProblem = SafetyAdvice(snapshot.settings).map { "\($0.problem); \($0.remedy)" }
+    (report.proberProblem, report.helperProblem) = (problems.value.prober, problems.value.helper)
     report.journal = journal.health
     report.stateProblem = journal.writer.stateProblem
     (report.configurationFile, report.unappliedFile) = (files.value.loaded, files.value.unapplied)

@@ -2,6 +2,7 @@
 
 import Health
 import NIOCore
+import System
 
 /// Runs the attempts of one probe. Confined to one event loop.
 package protocol ProbeClient: AnyObject {
@@ -29,25 +30,29 @@ extension ProbeClient {
 ///
 /// - Parameters:
 ///   - prober: The link to the prober process, or nil to contact services from this process.
-///   - isOwn: Whether it probes this node's service. Only then does it renew its connection, since nothing excuses a
-///     full peer or real server. And only then does a dead prober fail it, which must not disqualify a peer or empty a
-///     pool of servers.
+///   - group: The group whose service on this node it probes. Only then does it renew its connection, since nothing
+///     excuses a full peer or real server.
 func makeClient(
   for specification: ProbeSpecification,
   watching: WatchClients,
   by prober: ProberLink?,
-  isOwn: Bool = false,
+  ownedBy group: String? = nil,
   on loop: any EventLoop,
   report: @escaping (ProbeResult) -> Void
 ) -> any ProbeClient {
   let timeout = TimeAmount(specification.timeout)
+  func throughHelper(_ make: (@escaping (ProbeResult) -> Void) -> any ProbeClient) -> any ProbeClient {
+    HelperLink.isThere ? HelperBoundClient(on: loop, report: report, makeClient: make) : make(report)
+  }
   switch specification.kind {
-  case .exec(let probe): return ExecProbeClient(probe, timeout: timeout, on: loop, report: report)
-  case .watch(let watch): return watching(watch, timeout, loop, report)
+  case .exec(let probe): return throughHelper { ExecProbeClient(probe, timeout: timeout, on: loop, report: $0) }
+  case .watch(let watch):
+    guard specification.kind.readsWatchedFile else { return watching(watch, timeout, loop, report) }
+    return throughHelper { watching(watch, timeout, loop, $0) }
   default:
-    let renewal: Duration? = isOwn ? specification.kind.renewal : nil
+    let renewal: Duration? = group == nil ? nil : specification.kind.renewal
     if let prober {
-      return RemoteProbeClient(specification, by: prober, failsWithoutProber: isOwn, renewal: renewal, report: report)
+      return RemoteProbeClient(specification, by: prober, group: group, renewal: renewal, report: report)
     }
     return makeClient(for: specification.kind, timeout: timeout, renewal: renewal, on: loop, report: report)
   }

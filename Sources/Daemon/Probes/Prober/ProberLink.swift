@@ -1,7 +1,9 @@
 // The agent's side of the prober, the unprivileged process that talks to possibly hostile services. A prober that exits
-// or hangs is replaced, and its pending attempts count as not asked. While no replacement answers, they fail.
+// or hangs is replaced, and attempts count as not asked until another one answers.
 
+import Base
 import Etcd
+import Glibc
 import Health
 import NIOCore
 import NIOPosix
@@ -28,21 +30,29 @@ final class ProberLink {
   private var lastNumber: UInt32 = 0
   private var stream: ProberStream?
   private var prober: StartedProber?
-  private var pause: TimeAmount = .zero
+  private var backoff: Backoff = .brief
+  private var beganAt: NIODeadline = .distantPast
   private var isStopped = false
   /// The end of the startup grace period, during which a silent prober is not treated as hung.
   private var startsUntil: NIODeadline = .distantPast
   /// When the kill of a hung prober was requested.
   private var killedAt: NIODeadline?
-  /// Why the previous prober is gone.
-  private var lastCause: String = ""
+  /// Why no prober works. Nil once one has sent a message, or none is needed.
+  private var problem: String? { didSet { if problem != oldValue { onProblem?(problem) } } }
+  /// Pings the prober while it serves an arbiter, since there may be no probe whose silence reveals a hang.
+  private var pings: Scheduled<Void>?
+  private var missedPings: Int = 0
   /// The arbiter's settings and claims, sent to each new prober.
   private var arbiter: (identity: Claimant.Identity, etcd: EtcdSettings)?
   private var claims: [LockRequest] = []
   var onNews: (([ArbiterNews]) -> Void)?
   var onState: ((ArbiterState) -> Void)?
+  var onProblem: ((String?) -> Void)?
+  /// The groups whose own probes fail after a while without a prober.
+  var strictGroups: Set<String> = []
 
-  private static let longestPause = TimeAmount.seconds(1)
+  private static let pingInterval: TimeAmount = .seconds(1)
+  private static let mostMissedPings: Int = 5
   private static let longestStart: TimeAmount = .seconds(5)
   private static let longestSilence: TimeAmount = .seconds(1)
   private static let longestKill: TimeAmount = .seconds(1)
@@ -68,6 +78,7 @@ final class ProberLink {
   func arbitrate(_ new: (identity: Claimant.Identity, etcd: EtcdSettings)?) {
     arbiter = new
     guard let new else { return send(.dismissArbiter) }
+    if pings == nil { schedulePing() }
     if stream == nil { begin() } else { send(.arbitrate(new.identity, new.etcd)) }
   }
 
@@ -78,24 +89,43 @@ final class ProberLink {
 
   func send(_ message: ProberMessage) { stream?.send(message) }
 
-  /// Kills a prober whose answer is overdue, and returns the reason for the missing answer. The next prober starts only
-  /// after this one has exited, because two would hold and release the same votes in etcd.
+  private func schedulePing() {
+    pings = loop.assumeIsolated().scheduleTask(in: Self.pingInterval) { [weak self] in
+      guard let self else { return }
+      pings = nil
+      guard arbiter != nil, !isStopped else { return }
+      missedPings = stream == nil ? 0 : missedPings + 1
+      if missedPings > Self.mostMissedPings { _ = killHung() } else { send(.ping) }
+      schedulePing()
+    }
+  }
+
+  /// Kills a prober whose answer is overdue, and returns the reason for the missing answer.
   fileprivate func replaceIfHung(askedAt: NIODeadline) -> String {
-    guard stream != nil else { return lastCause }
+    guard stream != nil else { return problem ?? "the prober ended" }
     // On a busy host, startup can outlast a short probe timeout. Killing the prober would not help the next one.
     guard now >= startsUntil else { return "the prober is still starting" }
     // A prober that is merely busy can miss a short timeout too, and a restart would add to its work.
     guard now - max(askedAt, startsUntil) >= Self.longestSilence else { return "the prober is late" }
+    return killHung()
+  }
+
+  /// The next prober starts only after this one has exited, because two would hold and release the same votes in etcd.
+  private func killHung() -> String {
     if let hung: StartedProber = prober.take() {
       hung.end()
       killedAt = now
     }
-    guard let killedAt, now - killedAt > Self.longestKill else { return "the prober does not answer" }
-    return "the prober hangs and could not be killed; kill baton-prober, and give a container the capability KILL"
+    let survives: Bool = killedAt.map { now - $0 > Self.longestKill } ?? false
+    let remedy: String = "kill baton-prober, and give a container the capability KILL"
+    let cause: String = survives ? "the prober hangs and could not be killed; \(remedy)" : "the prober does not answer"
+    problem = cause
+    return cause
   }
 
   func stop() {
     isStopped = true
+    pings?.cancel()
     clients = [:]
     stream?.close()
     prober.take()?.end()
@@ -111,7 +141,7 @@ final class ProberLink {
       self?.ended()
     }
     self.stream = stream
-    startsUntil = loop.now + Self.longestStart
+    (beganAt, startsUntil, missedPings) = (now, now + Self.longestStart, 0)
     for (number, client) in clients {
       stream.send(client.opening(number))
       if let question: ProberMessage = client.question { stream.send(question) }
@@ -120,11 +150,14 @@ final class ProberLink {
       stream.send(.arbitrate(arbiter.identity, arbiter.etcd))
       stream.send(.claim(claims))
     }
+    // The answer shows that a prober works again, even if no attempt is due.
+    if problem != nil { stream.send(.ping) }
     let here = NIOLoopBound(self, eventLoop: loop)
-    SideThread.start { [start, loop] in
+    let hasThread: Bool = SideThread.start { [start, loop] in
       let outcome = Result { () throws(Errno) in try start() }
       loop.execute { here.value.began(outcome) }
     }
+    if !hasThread { loop.execute { here.value.began(.failure(.noThread)) } }
   }
 
   private func began(_ outcome: Result<StartedProber, Errno>) {
@@ -138,41 +171,45 @@ final class ProberLink {
       return
     }
     self.prober = prober
+    // NIO would make this copy itself, and abort the process if no descriptor is free.
+    let output: Int32 = fcntl(prober.stream, F_DUPFD_CLOEXEC, 0)
+    guard output >= 0 else {
+      let cause: Errno = .current
+      close(prober.stream)
+      return ended(because: "no prober could be started: \(cause)")
+    }
     let handler = NIOLoopBound(stream, eventLoop: loop)
     NIOPipeBootstrap(group: loop)
       .channelInitializer { channel in
         channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(handler.value) }
       }
-      .takingOwnershipOfDescriptor(inputOutput: prober.stream)
+      .takingOwnershipOfDescriptors(input: prober.stream, output: output)
       .assumeIsolated().whenFailure { [weak self] error in self?.ended(because: "\(error)") }
   }
 
   private func ended(because cause: String = "the prober ended") {
     prober.take()?.end()
-    (stream, killedAt, lastCause) = (nil, nil, cause)
+    (stream, killedAt) = (nil, nil)
     guard !isStopped else { return }
+    problem = cause
     for client in clients.values { client.lost(cause) }
-    let wait = pause
-    pause = min(max(pause * 2, .milliseconds(10)), Self.longestPause)
-    loop.assumeIsolated().scheduleTask(in: wait) { [weak self] in
-      guard let self, stream == nil, !isStopped, !clients.isEmpty || arbiter != nil else { return }
-      begin()
+    let delay: Duration = backoff.delay(afterLife: .nanoseconds((now - beganAt).nanoseconds))
+    loop.assumeIsolated().scheduleTask(in: TimeAmount(delay)) { [weak self] in
+      guard let self, stream == nil, !isStopped else { return }
+      if clients.isEmpty, arbiter == nil { problem = nil } else { begin() }
     }
   }
 
   private func take(_ message: ProberMessage) {
     startsUntil = min(startsUntil, now)
+    (problem, missedPings) = (nil, 0)
     switch message {
-    case .result(let number, let result):
-      pause = .zero
-      clients[number]?.take(result)
+    case .result(let number, let result): clients[number]?.take(result)
     case .step(let number, let step): clients[number]?.onStep?(step)
     case .sign(let number, let sign): clients[number]?.onSign?(sign)
-    case .arbiterNews(let news):
-      pause = .zero
-      onNews?(news)
+    case .arbiterNews(let news): onNews?(news)
     case .arbiterState(let state): onState?(state)
-    case .open, .ask, .yield, .makeRoom, .close, .arbitrate, .dismissArbiter, .claim: break
+    case .open, .ask, .yield, .makeRoom, .close, .arbitrate, .dismissArbiter, .claim, .ping: break
     }
   }
 }
@@ -189,22 +226,23 @@ final class RemoteProbeClient: ProbeClient {
   private var number: UInt32 = 0
   /// When the attempt that is under way began.
   private var askedAt: NIODeadline?
-  private let failsWithoutProber: Bool
+  /// The group whose service on this node is probed. Nil for a peer, a real server or a trial.
+  private let group: String?
   /// When the prober first left an attempt unanswered, or nil if a result has arrived since.
   private var unansweredSince: NIODeadline?
 
-  /// How long the probe keeps its verdict without a working prober, so that restarting the prober moves no VIPs.
+  /// How long a probe of a strict group keeps its verdict without a working prober, so that a restart moves no VIPs.
   private static let grace: TimeAmount = .seconds(5)
 
   init(
     _ specification: ProbeSpecification,
     by link: ProberLink,
-    failsWithoutProber: Bool,
+    group: String?,
     renewal: Duration? = nil,
     report: @escaping (ProbeResult) -> Void
   ) {
     (kind, timeout, self.link, self.report) = (specification.kind, TimeAmount(specification.timeout), link, report)
-    self.failsWithoutProber = failsWithoutProber
+    self.group = group
     self.renewal = renewal
     number = link.add(self)
   }
@@ -242,12 +280,12 @@ final class RemoteProbeClient: ProbeClient {
     reportSilence(cause)
   }
 
-  /// Reports an attempt that the prober did not answer. With `failsWithoutProber` it fails after the grace period,
-  /// because a verdict frozen for good could keep the VIPs on a dead service.
+  /// Reports an attempt that the prober did not answer. In a strict group it fails after the grace period.
   private func reportSilence(_ cause: String) {
     let since: NIODeadline = unansweredSince ?? link.now
     unansweredSince = since
-    let fails: Bool = failsWithoutProber && link.now - since >= Self.grace
+    let isStrict: Bool = group.map { link.strictGroups.contains($0) } ?? false
+    let fails: Bool = isStrict && link.now - since >= Self.grace
     report(ProbeResult(outcome: fails ? .unmet(cause) : .notAsked(cause)))
   }
 }

@@ -29,9 +29,11 @@ package enum ProberMessage: Codable, Hashable {
   case sign(UInt32, Fullness.Sign)
   case arbiterNews([ArbiterNews])
   case arbiterState(ArbiterState)
+  /// The prober sends this message back.
+  case ping
 
   private enum Kind: UInt8 {
-    case json, ask, watchedAsk, passed, gone, closedUnread
+    case json, ask, watchedAsk, passed, gone, closedUnread, ping
   }
 
   /// The results that indicate a crashed service, encoded by index because they are urgent. Swift's runtime would spend
@@ -52,6 +54,7 @@ package enum ProberMessage: Codable, Hashable {
     guard let kind, let number = bytes.readInteger(as: UInt32.self) else { throw ProberFault.malformed }
     switch kind {
     case .ask, .watchedAsk: self = .ask(number, isWatched: kind == .watchedAsk)
+    case .ping: self = .ping
     case .closedUnread: self = .sign(number, .closedUnread)
     case .gone:
       guard let index = bytes.readInteger(as: UInt8.self).map(Int.init), index < Self.gone.count else {
@@ -75,6 +78,7 @@ package enum ProberMessage: Codable, Hashable {
     switch self {
     case .ask(let number, let isWatched):
       bytes.writeMultipleIntegers((isWatched ? Kind.watchedAsk : .ask).rawValue, number)
+    case .ping: bytes.writeMultipleIntegers(Kind.ping.rawValue, UInt32(0))
     case .sign(let number, .closedUnread): bytes.writeMultipleIntegers(Kind.closedUnread.rawValue, number)
     case .result(let number, let result):
       if case .passed(let span) = result.outcome, result == ProbeResult(outcome: .passed(span)) {

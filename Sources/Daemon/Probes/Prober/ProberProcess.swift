@@ -55,9 +55,10 @@ package enum ProberProcess {
   /// Exits when the helper does, since the prober could not read a renewed certificate without it. The agent restarts
   /// it.
   private static func endWithHelper(_ line: Int32) {
-    SideThread.start {
-      var look = pollfd(fd: line, events: 0, revents: 0)
-      while poll(&look, 1, -1) <= 0 {}
+    // A prober that hangs would not notice, and without its helper no process could kill it.
+    die_with_parent()
+    SideThread.insist {
+      while !waitForEvent(on: line, 0) {}
       exit(0)
     }
   }
@@ -97,6 +98,7 @@ package enum ProberProcess {
     case .ask(let number, let isWatched):
       clients[number]?.onStep = isWatched ? { agent.send(.step(number, $0)) } : nil
       clients[number]?.ask()
+    case .ping: agent.send(.ping)
     case .yield(let number): clients[number]?.yield()
     case .makeRoom(let number): clients[number]?.makeRoom()
     case .close(let number): clients.removeValue(forKey: number)?.stop()
@@ -124,7 +126,7 @@ package enum ProberProcess {
       arbiter?.stop()
       arbiter = nil
     case .claim(let claims): arbiter?.claim(claims)
-    case .open, .ask, .yield, .makeRoom, .close, .result, .step, .sign, .arbiterNews, .arbiterState: break
+    case .open, .ask, .yield, .makeRoom, .close, .result, .step, .sign, .arbiterNews, .arbiterState, .ping: break
     }
   }
 }

@@ -12,39 +12,51 @@ import System
 final class WatchedDescriptor {
   private let number: Int32
   private let onReadable: () -> Void
+  private let thread: ReadinessThread
   private var token: UInt64?
 
   /// Watches a descriptor, which must stay open until `stop`.
   init(_ number: Int32, on loop: any EventLoop, onReadable: @escaping () -> Void) throws(Errno) {
     self.number = number
     self.onReadable = onReadable
-    token = try ReadinessThread.shared.get().add(number, NIOLoopBound(self, eventLoop: loop))
+    thread = try ReadinessThread.shared()
+    token = try thread.add(number, NIOLoopBound(self, eventLoop: loop))
   }
 
   /// Stops watching. The callback is not called afterwards.
   func stop() {
     guard let token else { return }
     self.token = nil
-    if case .success(let thread) = ReadinessThread.shared { thread.remove(number, token) }
+    thread.remove(number, token)
   }
 
   fileprivate func becameReadable() {
     guard let token else { return }
     onReadable()
     // The callback may have called `stop`, in which case the descriptor must not be rearmed.
-    if self.token != nil, case .success(let thread) = ReadinessThread.shared { thread.arm(number, token) }
+    if self.token != nil { thread.arm(number, token) }
   }
 }
 
 /// The shared epoll thread. Each descriptor is one-shot, and is rearmed after its client has handled the event.
 private final class ReadinessThread: Sendable {
-  static let shared: Result<ReadinessThread, Errno> = {
-    let number = epoll_create1(Int32(EPOLL_CLOEXEC))
-    guard number >= 0 else { return .failure(.current) }
-    let thread = ReadinessThread(epoll: number)
-    SideThread.start { thread.wait() }
-    return .success(thread)
-  }()
+  private static let running = Mutex<ReadinessThread?>(nil)
+
+  /// Starts the thread unless it runs, so the call after a shortage tries again.
+  static func shared() throws(Errno) -> ReadinessThread {
+    try running.withLock { (running: inout ReadinessThread?) throws(Errno) -> ReadinessThread in
+      if let thread: ReadinessThread = running { return thread }
+      let number: Int32 = epoll_create1(Int32(EPOLL_CLOEXEC))
+      guard number >= 0 else { throw Errno.current }
+      let thread = ReadinessThread(epoll: number)
+      guard SideThread.start({ thread.wait() }) else {
+        close(number)
+        throw Errno.noThread
+      }
+      running = thread
+      return thread
+    }
+  }
 
   private struct Table {
     var last: UInt64 = 0

@@ -16,6 +16,7 @@
 #include <net/if_arp.h>
 #include <netinet/in.h>
 #include <sched.h>
+#include <signal.h>
 #include <spawn.h>
 #include <sys/eventfd.h>
 #include <sys/epoll.h>
@@ -104,6 +105,12 @@ static inline int dumpable(void) { return prctl(PR_GET_DUMPABLE); }
 /// Has them not do so, and the kernel write no core, PR_SET_DUMPABLE.
 static inline void hide_memory(void) { prctl(PR_SET_DUMPABLE, 0); }
 
+/// Has this process killed when the thread that started it ends, prctl(2), PR_SET_PDEATHSIG. A change of user cancels that.
+static inline void die_with_parent(void) { prctl(PR_SET_PDEATHSIG, SIGKILL); }
+
+/// fork(2), which Swift does not offer. Only while there is one thread.
+static inline pid_t fork_process(void) { return fork(); }
+
 // Starting a program as another user, which posix_spawn(3) cannot. See CLinux.c.
 
 /// The step at which a program could not be started.
@@ -178,9 +185,6 @@ int send_datagrams(int socket, const void *bytes, size_t size, int count);
 int keep_capabilities(uint64_t capabilities);
 /// Becomes another user for good, with no more than these capabilities. -1 with errno set.
 int become_user(uid_t uid, gid_t gid, const gid_t *groups, size_t group_count, uint64_t capabilities);
-/// Has a child do the work of this process, and another one when that is killed, since nobody else could start one with the same
-/// rights. Returns in the child alone. Only while there is one thread. The child is continued when `lifeline` hangs up; -1 for none.
-void keep_worker(int lifeline);
 /// Gives up what a process needs to start programs, to look into others, and to open anything but internet and Unix sockets,
 /// for good and for all threads (seccomp(2)). -1 with errno set.
 int forbid_programs(void);

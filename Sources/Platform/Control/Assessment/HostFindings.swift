@@ -51,6 +51,10 @@ extension StatusReport {
     if lease.guardian == nil {
       list.add(.warning, "the guardian (watchdog process) is not running on \(node)", isFault: true)
     }
+    for (part, problem) in [("prober", proberProblem), ("helper", helperProblem)] {
+      let text: String? = problem.map { "\(node) has no working \(part): \($0)" }
+      list.add(.warning, text, labels: [node: "has no working \(part)"], isFault: true)
+    }
     list.add(.notice, lease.renewalProblem.map { "lease is renewed by transactions in nf_tables: \($0)" })
     if lease.timesLate > 0 {
       list.add(

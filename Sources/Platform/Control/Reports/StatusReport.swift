@@ -48,6 +48,9 @@ package struct StatusReport: Codable, Hashable, Sendable {
   package var safeToStop: Bool = false
   /// Set where four or more nodes leave `safety` to its default.
   @Nullable package var safetyProblem: String? = nil
+  /// Why no prober works, and why the helper does not; nil while they do.
+  @Nullable package var proberProblem: String? = nil
+  @Nullable package var helperProblem: String? = nil
   package var timeout: TimeoutReport
 
   package init(

@@ -32,8 +32,7 @@ package final class TransitSocket: Sendable {
   /// Waits until something has arrived, and returns it, each with the index of its interface.
   package func read(within time: Duration) -> [(probe: TransitProbe, interface: Int32)] {
     let descriptor: Int32 = socket.number
-    var watched = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-    _ = poll(&watched, 1, Int32(clamping: (max(time.nanoseconds, 0) + 999_999) / 1_000_000))
+    waitForEvent(on: descriptor, milliseconds: Int32(clamping: (max(time.nanoseconds, 0) + 999_999) / 1_000_000))
     var buffer = [UInt8](repeating: 0, count: TransitProbe.longest)
     var probes: [(probe: TransitProbe, interface: Int32)] = []
     for _ in 0..<Self.mostAtOnce {

@@ -56,7 +56,7 @@ package struct ConflictListener: ~Copyable, Sendable {
   /// - Parameter milliseconds: How long at most; -1 for ever.
   package func wait(atMost milliseconds: Int32 = -1) -> [Binding] {
     var watched = [arp.number, discovery.number].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
-    _ = poll(&watched, 2, milliseconds)
+    watched.wait(milliseconds: milliseconds)
     return read(arp.number, Self.arpBinding) + read(discovery.number, Self.discoveryBinding)
   }
 

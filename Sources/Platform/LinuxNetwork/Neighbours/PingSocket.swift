@@ -28,8 +28,7 @@ package struct PingSocket: Sendable {
 
   /// Blocks until there is something to read, or the time is over.
   package func wait(atMost span: Duration) {
-    var watched = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-    _ = poll(&watched, 1, Int32(clamping: (max(span, .zero).nanoseconds + 999_999) / 1_000_000))
+    waitForEvent(on: descriptor, milliseconds: Int32(clamping: (max(span, .zero).nanoseconds + 999_999) / 1_000_000))
   }
 
   /// Returns a bounded batch of replies, each with the index of its interface.

@@ -89,7 +89,7 @@ package struct ResolutionSocket: Sendable {
   /// Waits for messages, and returns a bounded batch, each with the index of its interface.
   package func read(within milliseconds: Int32) -> [(message: ResolutionMessage, interface: Int32)] {
     var watched: [pollfd] = descriptors.values.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
-    guard poll(&watched, nfds_t(descriptors.count), milliseconds) > 0 else { return [] }
+    watched.wait(milliseconds: milliseconds)
     var messages: [(message: ResolutionMessage, interface: Int32)] = []
     for entry in watched where entry.revents != 0 {
       PingSocket.receive(from: entry.fd) { frame, interface in

@@ -28,6 +28,6 @@ enum LeftoverOutput {
     defer { free(words[0]) }
     var pid: pid_t = 0
     guard posix_spawn(&pid, "/bin/cat", &actions, &attributes, words, [nil]) == 0 else { return }
-    SideThread.start { [pid] in while waitpid(pid, nil, 0) < 0 && errno == EINTR {} }
+    SideThread.reap(pid)
   }
 }

@@ -148,7 +148,7 @@ package final class RunningCommand: Sendable {
     }
     while true {
       // A descriptor of -1 is passed over (poll(2)).
-      _ = poll(&polls, nfds_t(polls.count), Self.milliseconds(until: deadline))
+      polls.wait(milliseconds: Self.milliseconds(until: deadline))
       if polls[1].revents != 0, !readOutput(of: child) { polls[1].fd = -1 }
       if polls[2].revents != 0, !readError(of: child) { polls[2].fd = -1 }
       if polls[0].revents != 0 { break }

@@ -23,7 +23,9 @@ package final class HelperConnection: Sendable {
   package init(owning number: Int32) { socket = OwnedDescriptor(owning: number) }
 
   /// Connects to a helper that listens.
-  package convenience init(to path: String) throws(SystemError) {
+  ///
+  /// - Parameter seconds: The longest wait for the connection, and for each message.
+  package convenience init(to path: String, seconds: Int = 5) throws(SystemError) {
     let number = try OwnedDescriptor.socket(
       to: "ask the helper",
       family: AF_UNIX,
@@ -33,10 +35,12 @@ package final class HelperConnection: Sendable {
     .release()
     self.init(owning: number)
     guard let name = SocketName(path: path) else { throw SystemError("connect to \(path)", code: ENAMETOOLONG) }
+    // A helper that hangs must not hang others, also once its backlog is full.
+    var patience = timeval(tv_sec: seconds, tv_usec: 0)
+    for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
+      setsockopt(number, SOL_SOCKET, option, &patience, socklen_t(MemoryLayout<timeval>.size))
+    }
     guard name.with({ connect(number, $0, $1) }) == 0 else { throw .last("connect to \(path)") }
-    // A helper that hangs must not hang others.
-    var patience = timeval(tv_sec: 5, tv_usec: 0)
-    setsockopt(number, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
   }
 
   /// The process at the other end.

@@ -57,12 +57,30 @@ package enum HelperLink {
     }
   }
 
+  /// Waits up to so many seconds for the helper's answer, and returns why there is none.
+  package static func problem(seconds: Int) -> String? {
+    do throws(Errno) {
+      _ = try connect(seconds: seconds).ask(.ping)
+      return nil
+    } catch {
+      switch error.code {
+      // This process has no helper, or one of a release that knows no ping.
+      case ENOSYS, EPROTO: return nil
+      case EPIPE, ECONNRESET: return hungUp
+      case EMFILE, ENFILE: return "\(Errno(code: error.code))"
+      default: return error.detail ?? "\(error)"
+      }
+    }
+  }
+
+  fileprivate static let hungUp: String = "the helper has ended, or has no free processes"
+
   /// A connection for a request that lasts, such as a program that runs.
-  package static func connect() throws(Errno) -> HelperConnection {
+  package static func connect(seconds: Int = 5) throws(Errno) -> HelperConnection {
     guard case .socket(let path)? = way.withLock({ $0 }) else { throw Errno(code: ENOSYS) }
     keepHelper(at: path)
     do throws(SystemError) {
-      return try HelperConnection(to: path)
+      return try HelperConnection(to: path, seconds: seconds)
     } catch {
       // ENOENT is what a helper says of a file.
       throw Errno(code: error.code == ENOENT ? ECONNREFUSED : error.code, detail: "no helper answers at \(path)")
@@ -83,6 +101,8 @@ package func openFile(_ path: String, _ flags: Int32) throws(Errno) -> Int32 {
     answer = try HelperLink.ask(flags & O_PATH == 0 ? .open(path) : .look(path))
   } catch {
     if error.code == ECONNREFUSED { throw cause }
+    // That says nothing about the file, so it counts as a shortage.
+    if error.code == EPIPE || error.code == ECONNRESET { throw Errno(code: EAGAIN, detail: HelperLink.hungUp) }
     // The helper logs why the configuration does not allow a request.
     throw error.code == EPERM ? Errno(code: EPERM) : error
   }

@@ -25,6 +25,8 @@ package enum HelperRequest: Hashable, Sendable {
   case share(path: String, group: UInt32)
   /// Exit once all clients are gone, since none will return. Has no reply.
   case leave
+  /// Answer, to show that helper and runner work.
+  case ping
 
   package init?(_ bytes: some Collection<UInt8>) {
     let words = bytes.split(separator: 0, omittingEmptySubsequences: false).map { String(decoding: $0, as: UTF8.self) }
@@ -42,6 +44,7 @@ package enum HelperRequest: Hashable, Sendable {
     case ("prober", nil, _): self = .prober
     case ("speaker", nil, _): self = .speaker
     case ("leave", nil, _): self = .leave
+    case ("ping", nil, _): self = .ping
     case ("raise", let thread?, 2):
       guard let thread = Int32(thread) else { return nil }
       self = .raise(thread: thread)
@@ -63,6 +66,7 @@ package enum HelperRequest: Hashable, Sendable {
       case .prober: ["prober"]
       case .speaker: ["speaker"]
       case .leave: ["leave"]
+      case .ping: ["ping"]
       case .raise(let thread): ["raise", "\(thread)"]
       case .share(let path, let group): ["share", path, "\(group)"]
       }
@@ -81,6 +85,7 @@ extension HelperRequest: CustomStringConvertible {
     case .speaker: "start a BGP speaker"
     case .raise: "run in real time"
     case .leave: "end"
+    case .ping: "answer a ping"
     case .share(let path, let group): "give \(path) to group \(group)"
     }
   }

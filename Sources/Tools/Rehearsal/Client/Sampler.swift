@@ -27,7 +27,7 @@ final class Sampler: Sendable {
 
   init(_ target: ClientTarget) {
     self.target = target
-    SideThread.start { [self] in target.kind == .ping ? ping() : call() }
+    SideThread.insist { [self] in target.kind == .ping ? ping() : call() }
   }
 
   var reading: Reading { Reading(target: target, attempts: attempts.withLock { $0 }) }

@@ -118,7 +118,7 @@ package final class ShellSession {
   }
 
   private func keepAlive() {
-    SideThread.start { [channel] in
+    SideThread.insist { [channel] in
       repeat { sleep(UInt32(Self.idleTimeout / 6)) } while channel.send("\n")
     }
   }

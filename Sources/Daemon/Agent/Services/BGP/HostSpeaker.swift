@@ -24,6 +24,7 @@ final class HostSpeaker: HostService {
   private let journal: JournalService
   /// The timer that tells the speaker when the lease expires. Nil until a BGP peer has been configured.
   private var timer: LeaseTimer?
+  private var isWanted: Bool = false
   private var leaseEnds: Instant?
   /// When the speaker's lease timer expires.
   private var timerEnds: Instant?
@@ -42,26 +43,29 @@ final class HostSpeaker: HostService {
   /// - Parameter plan: Nil if this node has no BGP peers.
   func configure(_ plan: SpeakerPlan?, virtual: Set<IPAddress>, for driver: NodeDriver) {
     if plan == nil { problem = nil }
-    if plan != nil, timer == nil { begin(for: driver) }
-    if timer != nil {
-      link.change { ($0.plan, $0.virtual, $0.addressesVersion) = (plan, virtual, $0.addressesVersion + 1) }
-    }
+    isWanted = plan != nil
+    driver.eventLoop.retry { [self] in !isWanted || timer != nil || begin(for: driver) }
+    link.change { ($0.plan, $0.virtual, $0.addressesVersion) = (plan, virtual, $0.addressesVersion + 1) }
     let ids: [String] = plan?.settings.peers.map(\.id) ?? []
     show(ids.map { id in sessions.first { $0.peer == id } ?? BGPSessionStatus(peer: id) }, for: driver)
   }
 
-  private func begin(for driver: NodeDriver) {
+  /// Returns false if the host lacks a descriptor or a thread.
+  private func begin(for driver: NodeDriver) -> Bool {
     let new: LeaseTimer
     do throws(SystemError) { new = try LeaseTimer() } catch {
-      return fail("\(error); reload batond to try again")
+      fail("\(error)")
+      return false
     }
     let bound = NIOLoopBound((speaker: self, driver: driver), eventLoop: driver.eventLoop)
     let start: SpeakerLink.Start = { [program] () throws(Errno) in try program.startSpeaker(timer: new.descriptor) }
     guard link.begin(start, report: { news in bound.execute { $0.speaker.take(news, for: $0.driver) } }) else {
-      return fail("out of threads or descriptors; reload batond to try again")
+      fail("out of threads or descriptors")
+      return false
     }
     timer = new
     if let leaseEnds { renew(until: leaseEnds, for: driver) }
+    return true
   }
 
   private func fail(_ cause: String) {

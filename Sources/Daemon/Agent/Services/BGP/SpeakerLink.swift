@@ -46,9 +46,6 @@ final class SpeakerLink: Sendable {
 
   /// Missed reports after which a speaker counts as hung. Counted, not timed: the whole host may have stalled.
   private static let mostMissedReports: Int = 4
-  private static let longestPause: Duration = .seconds(1)
-  /// A speaker that has lived so long is replaced without a pause.
-  private static let stableAfter: Duration = .seconds(10)
 
   /// Edits the desired state and wakes the link's thread. Never waits for the speaker.
   func change(_ edit: (inout Wishes) -> Void) {
@@ -56,7 +53,7 @@ final class SpeakerLink: Sendable {
     if !isRung.exchange(true, ordering: .sequentiallyConsistent) { eventfd_write(doorbell.number, 1) }
   }
 
-  /// Starts the link's thread, and returns false if it cannot be created. Call it only once.
+  /// Starts the link's thread, and returns false if it cannot be created. After a success, do not call it again.
   func begin(_ start: @escaping Start, report: @escaping @Sendable (News) -> Void) -> Bool {
     doorbell.number >= 0 && SideThread.start { [self] in run(start, report) }
   }
@@ -79,19 +76,16 @@ final class SpeakerLink: Sendable {
   }
 
   private func run(_ start: Start, _ report: (News) -> Void) {
-    var pause: Duration = .zero
+    var backoff: Backoff = .brief
     while true {
       guard takeWishes().plan != nil else {
-        var ring: pollfd = bell
-        poll(&ring, 1, -1)
+        waitForEvent(on: doorbell.number)
         continue
       }
       let begun: Instant = BootClock.now
       guard let cause = runOne(start, report) else { continue }
       report(.lost(cause))
-      if BootClock.now - begun >= Self.stableAfter { pause = .zero }
-      usleep(UInt32(pause.nanoseconds / 1000))
-      pause = min(max(pause * 2, .milliseconds(10)), Self.longestPause)
+      backoff.pause(afterLife: BootClock.now - begun)
     }
   }
 

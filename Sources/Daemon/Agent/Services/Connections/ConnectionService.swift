@@ -105,10 +105,11 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
   }
 
   func start(_ node: NodeView, _ kernel: Kernel, _ journal: JournalService) {
-    let isStarted: Bool =
-      doorbell.number >= 0 && SideThread.start { [self] in run(KernelConnections(node, kernel, journal), journal) }
-    isRunning.store(isStarted, ordering: .relaxed)
-    if !isStarted { journal.warn("out of threads or descriptors: connections are not reset until batond is restarted") }
+    guard doorbell.number >= 0 else {
+      return journal.warn("out of descriptors: connections are not reset until batond is restarted")
+    }
+    SideThread.insist { [self] in run(KernelConnections(node, kernel, journal), journal) }
+    isRunning.store(true, ordering: .relaxed)
   }
 
   /// Sends the last connection list, aborts the remaining connections, and waits. Call it after the node has left.
@@ -184,8 +185,9 @@ final class ConnectionService: ConnectionListReceiver, Sendable {
 
   private func wait(until deadline: Instant?) {
     let milliseconds: Int64 = deadline.map { max(($0 - BootClock.now).nanoseconds + 999_999, 0) / 1_000_000 } ?? -1
-    var bell = pollfd(fd: doorbell.number, events: Int16(POLLIN), revents: 0)
     var rings: eventfd_t = 0
-    if poll(&bell, 1, Int32(clamping: milliseconds)) > 0 { eventfd_read(doorbell.number, &rings) }
+    if waitForEvent(on: doorbell.number, milliseconds: Int32(clamping: milliseconds)) {
+      eventfd_read(doorbell.number, &rings)
+    }
   }
 }

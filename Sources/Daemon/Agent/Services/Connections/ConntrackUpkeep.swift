@@ -35,7 +35,7 @@ final class ConntrackUpkeep: HostService, Sendable {
   private let shield = Mutex<Shield>(Shield())
   /// The corrections that can run, because the kernel has made the address changes that require them.
   private let ready = BatchQueue<(chores: ConntrackChores, raisings: UInt64)>()
-  private let thread = NIOThreadPool(numberOfThreads: 1)
+  private let thread: NIOThreadPool = .started()
   private let kernel: Kernel
   private let journal: JournalService
 
@@ -76,7 +76,6 @@ final class ConntrackUpkeep: HostService, Sendable {
   }
 
   private func schedulePass() {
-    thread.start()
     let chores: ConntrackChores = state.withLock { (state: inout State) in
       (state.isScheduled, state.isShieldDue) = (false, false)
       return state.agenda.takeChores()

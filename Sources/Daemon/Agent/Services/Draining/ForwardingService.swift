@@ -39,7 +39,7 @@ final class ForwardingService: Sendable {
   private let kernel: Kernel
   private let connections: ConnectionService
   private let journal: JournalService
-  private let thread = NIOThreadPool(numberOfThreads: 1)
+  private let thread: NIOThreadPool = .started()
   private let state = Mutex<State>(State())
   private let isUsed = Atomic<Bool>(false)
 
@@ -122,11 +122,7 @@ final class ForwardingService: Sendable {
   }
 
   private func perform(_ work: @escaping @Sendable (inout State) -> Void) {
-    // The first call comes from the heartbeat loop, and no other thread makes one before it has returned.
-    if !isUsed.load(ordering: .acquiring) {
-      thread.start()
-      isUsed.store(true, ordering: .releasing)
-    }
+    isUsed.store(true, ordering: .relaxed)
     thread.submit { [self] _ in state.withLock { work(&$0) } }
   }
 

@@ -50,8 +50,8 @@ struct TransitCheck: Sendable {
   /// Sends the probes and returns the answers. Returns nil if the node does not answer on the VIP's link.
   func run(_ kernel: Kernel, _ links: EthernetLinks) throws(SystemError) -> Answers? {
     let socket = try TransitSocket()
-    // The handover does not wait for the socket to close.
-    defer { SideThread.start { withExtendedLifetime(socket) { _ = socket.read(within: Self.grace) } } }
+    // The handover does not wait for the socket to close, unless there is no thread for that.
+    defer { _ = SideThread.start { withExtendedLifetime(socket) { _ = socket.read(within: Self.grace) } } }
     guard let answers = ask(alsoOn: [], socket, kernel, links) else { return nil }
     // Other networks are probed only once the node is known to listen, so that silence there means that it is absent.
     let others: [EthernetLinks.Interface] = links.interfaces.filter { $0.index != target.interface }

@@ -18,7 +18,7 @@ final class TransitResponder: Sendable {
   private let kernel: Kernel
   private let journal: JournalService
   /// A thread separate from the forwarder's, which may itself be waiting for the peer's answer.
-  private let thread = NIOThreadPool(numberOfThreads: 1)
+  private let thread: NIOThreadPool = .started()
   private let state = Mutex(State())
 
   /// How long probes are answered. This exceeds the time that a handover offer stays open, not counting hooks.
@@ -36,7 +36,6 @@ final class TransitResponder: Sendable {
       return exchange(&state.isListening, with: true)
     }
     guard !isListening else { return }
-    thread.start()
     thread.submit { [self] _ in
       do throws(SystemError) {
         try listen()

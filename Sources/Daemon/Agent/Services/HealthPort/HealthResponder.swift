@@ -65,7 +65,7 @@ final class HealthResponder: Sendable {
     let numbers: [Int32] = [doorbell.number] + listening.map(\.descriptor) + clients.map(\.descriptor)
     var watched: [pollfd] = numbers.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
     let timeout: Int64 = clients.first.map { max(($0.deadline - BootClock.now).nanoseconds / 1_000_000, 0) + 1 } ?? -1
-    withExtendedLifetime(listening) { _ = poll(&watched, nfds_t(numbers.count), Int32(clamping: timeout)) }
+    withExtendedLifetime(listening) { watched.wait(milliseconds: Int32(clamping: timeout)) }
     var rings: eventfd_t = 0
     if watched[0].revents != 0 { eventfd_read(doorbell.number, &rings) }
     return Set(watched.filter { $0.revents != 0 }.map(\.fd))

@@ -31,7 +31,8 @@ final class HostPrograms: HostService {
     let programs: [NamedProgram] = settings.ownGroups.flatMap(\.programs)
     let both = NIOLoopBound((self, driver), eventLoop: driver.eventLoop)
     let changed: @Sendable () -> Void = { both.execute { $0.0.update($0.1) } }
-    watch = programs.isEmpty ? nil : ProgramWatch(programs, changed: changed)
+    watch = programs.isEmpty ? nil : ProgramWatch(changed: changed)
+    driver.eventLoop.retry { [weak watch] in watch?.start(programs) ?? true }
     if watch == nil, !faults.isEmpty { changed() }
   }
 

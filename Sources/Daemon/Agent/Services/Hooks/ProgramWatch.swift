@@ -17,11 +17,13 @@ final class ProgramWatch: Sendable {
   var faults: Faults? { latest.withLock { $0 } }
 
   /// - Parameter changed: Called on the watch's thread when `faults` has changed.
-  init(_ programs: [NamedProgram], changed: @escaping @Sendable () -> Void) {
-    self.changed = Mutex(changed)
+  init(changed: @escaping @Sendable () -> Void) { self.changed = Mutex(changed) }
+
+  /// Starts the watch's thread, and returns false if there is none.
+  func start(_ programs: [NamedProgram]) -> Bool {
     SideThread.start { [self] in
       SideThread.leaveRealtime()
-      while self.changed.withLock({ $0 != nil }) { sleep(round(programs)) }
+      while changed.withLock({ $0 != nil }) { sleep(round(programs)) }
     }
   }
 

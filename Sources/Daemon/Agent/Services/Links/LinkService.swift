@@ -1,6 +1,5 @@
 // Tells the node which links its heartbeats can bypass, and checks those links for it. The checks have their own
-// thread, so that neither a wait nor a large neighbour table delays a takeover. On a single network there is no thread
-// and no socket.
+// thread, so that neither a wait nor a large neighbour table delays a takeover. On a single network there is no socket.
 
 import Base
 import Election
@@ -25,7 +24,7 @@ final class LinkService {
 
   private let kernel: Kernel
   private let journal: JournalService
-  private let thread = NIOThreadPool(numberOfThreads: 1)
+  private let thread: NIOThreadPool = .started()
   private var worker: Worker?
   private var plan = LinkPlan()
   private var layout = LinkLayout()
@@ -63,7 +62,6 @@ final class LinkService {
       return fail(error, for: driver)
     }
     let bound = NIOLoopBound((service: self, driver: driver), eventLoop: driver.eventLoop)
-    thread.start()
     thread.submit { [worker, layout] _ in
       worker?.asker.withLock { asker in
         do throws(SystemError) {

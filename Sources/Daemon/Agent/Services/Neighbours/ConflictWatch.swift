@@ -53,7 +53,7 @@ final class ConflictWatch: Sendable {
   ///
   /// - Parameter report: Receives the detected conflicts, on the watch's thread.
   func start(report: @escaping @Sendable ([AddressConflict]) -> Void) {
-    SideThread.start { [self] in
+    SideThread.insist { [self] in
       var known: Set<HardwareAddress> = []
       var readAt = BootClock.now
       var pause = Self.shortestPause

@@ -30,8 +30,8 @@ final class Kernel: Sendable {
 
   private let services = Mutex(KnownServices())
   private let counting: ServiceCounting
-  /// The thread that reads the counters of IPVS and of received frames, started on first use.
-  private let reader = NIOThreadPool(numberOfThreads: 1)
+  /// The thread that reads the counters of IPVS and of received frames.
+  private let reader: NIOThreadPool = .started()
 
   private struct KnownServices: Sendable {
     var groups: [GroupServices] = []
@@ -326,7 +326,6 @@ final class Kernel: Sendable {
 
   /// Reads the IPVS counters. The completion runs on a thread that may block.
   func serviceCounters(_ completion: @escaping @Sendable (Result<[ServiceCounters], SystemError>) -> Void) {
-    reader.start()
     reader.submit { [self] _ in
       let known = services.withLock { $0.groups }.flatMap(\.services)
       completion(Result { () throws(SystemError) in try counting.counters(of: Set(known.map(\.traffic))) })
@@ -335,7 +334,6 @@ final class Kernel: Sendable {
 
   /// Runs `work` in order on a thread that may block, without holding up a takeover.
   func read(_ work: @escaping @Sendable () -> Void) {
-    reader.start()
     reader.submit { _ in work() }
   }
 

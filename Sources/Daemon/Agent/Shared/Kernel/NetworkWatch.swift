@@ -20,11 +20,10 @@ final class NetworkWatch: Sendable {
   ///
   /// - Parameter report: Receives the events, on the watch's thread.
   func start(_ journal: JournalService, report: @escaping @Sendable ([NetworkEvent]) -> Void) {
-    SideThread.start { [self] in
+    SideThread.insist { [self] in
       guard var monitor = monitor.withLock({ $0.take() }) else { return }
       while true {
-        var poll = pollfd(fd: monitor.descriptor, events: Int16(POLLIN), revents: 0)
-        _ = Glibc.poll(&poll, 1, -1)
+        waitForEvent(on: monitor.descriptor)
         do throws(SystemError) {
           let events = try monitor.readEvents()
           if !events.isEmpty { report(events) }

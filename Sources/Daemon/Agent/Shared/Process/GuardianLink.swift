@@ -70,7 +70,7 @@ package final class GuardianLink: Sendable {
   ///   - manager: The service manager, whose watchdog may be what kills a guardian.
   ///   - report: Called on the link's thread when the guardian is replaced or missing.
   package func begin(under manager: ServiceManager? = nil, report: @escaping @Sendable (GuardianNews) -> Void) {
-    SideThread.start { [self] in watch(manager, report) }
+    SideThread.insist { [self] in watch(manager, report) }
   }
 
   // MARK: Reports
@@ -138,8 +138,7 @@ package final class GuardianLink: Sendable {
     var backoff = Backoff()
     while true {
       guard let channel = state.withLock({ $0.channel }) else { return }
-      var poll = pollfd(fd: channel.descriptor, events: Int16(POLLIN), revents: 0)
-      _ = Glibc.poll(&poll, 1, -1)
+      waitForEvent(on: channel.descriptor)
       // Messages from the guardian are ignored here; only its exit matters.
       if channel.receive(into: buffer) == .closed { replace(&backoff, manager, report) }
     }
@@ -165,7 +164,7 @@ package final class GuardianLink: Sendable {
     }
     var incarnation = noticed - began
     while true {
-      pause(backoff.delay(afterLife: incarnation))
+      backoff.pause(afterLife: incarnation)
       incarnation = .zero
       do throws(SystemError) {
         let (own, other) = try Channel.pair()
@@ -192,9 +191,5 @@ package final class GuardianLink: Sendable {
     // An agent that went on would take its groups back, only to be killed without a death notice.
     guard manager?.mayHaveAborted == true else { return nil }
     return "systemd's watchdog was not fed in time, so the agent hands over and exits, and systemd restarts both"
-  }
-
-  private func pause(_ span: Duration) {
-    usleep(UInt32(clamping: span.nanoseconds / 1_000))
   }
 }

@@ -26,8 +26,7 @@ extension Program {
       let pid: pid_t = if let other { try start(as: role, ends[1], other) } else { try start(as: role, ends[1]) }
       return StartedProber(stream: ends[0]) {
         kill(pid, SIGKILL)
-        // The child is reaped on another thread, so that the caller does not block if it survives SIGKILL.
-        SideThread.start { while waitpid(pid, nil, 0) < 0 && errno == EINTR {} }
+        SideThread.reap(pid)
       }
     } catch {
       close(ends[0])
