@@ -1,5 +1,6 @@
-"""A host has no free processes for a while."""
+"""A host has no free processes or descriptors for a while."""
 
+import resource
 import time
 
 
@@ -24,4 +25,42 @@ def standby(pair):
     return pair.client.figures()
 
 
-CASES = {"no free processes, standby": standby}
+def master(pair):
+    """The master's service is well during a long shortage, and crashes some time after it."""
+    group = pair.confine("alpha", "pids")
+    pair.begin()
+    run_short(pair, "alpha", group, 12)
+    time.sleep(3)
+    during = pair.client.figures()
+    pair.expect("no move during the shortage", pair.client.moves() == 0 and pair.client.is_served_by("alpha"))
+    pair.client.mark()
+    pair.signal(pair.processes("alpha", "nginx"))
+    pair.expect("beta to take over", pair.serves_within("beta", 8))
+    return f"{during}; at a later crash, {pair.client.figures()}"
+
+
+def descriptors(pair):
+    """No process of the master's daemon can open a file, or have poll(2) watch more than one. An operator asks it."""
+    seconds = 6
+    pair.begin()
+    limits = {pid: resource.prlimit(pid, resource.RLIMIT_NOFILE) for pid in pair.processes("alpha")}
+    before = pair.processor_time("alpha")
+    for pid, (_, hard) in limits.items():
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (1, hard))
+    if pair.programs:
+        pair.start("alpha", pair.programs / "baton", "status", "--runtime-directory", pair.folder("alpha"))
+    time.sleep(seconds)
+    share = (pair.processor_time("alpha") - before) / seconds
+    for pid in set(limits) & set(pair.processes("alpha")):
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, limits[pid])
+    time.sleep(3)
+    pair.expect("no thread to spin", share < 0.25)
+    pair.expect("no move", pair.client.moves() == 0 and pair.client.is_served_by("alpha"))
+    return f"{pair.client.figures()}, {share:.0%} of a core"
+
+
+CASES = {
+    "no free processes, standby": standby,
+    "no free processes, master": master,
+    "no free descriptors": descriptors,
+}
