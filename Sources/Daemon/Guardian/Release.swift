@@ -127,8 +127,8 @@ package struct Release {
     sendAsNetworkControl(socket.number, origin.address.family, hopLimit: origin.isVRRP ? Advertisement.timeToLive : nil)
     var interface: Int32 = 0
     // With IPv4, the kernel finds the interface from the source address.
-    if origin.isVRRP, !isV4, let place = InterfaceAddress.all().first(where: { $0.address == origin.address }) {
-      interface = Int32(if_nametoindex(place.interface))
+    if origin.isVRRP, !isV4, let place = InstalledAddress.all(where: { $0.address == origin.address }).first {
+      interface = place.interfaceIndex
       setSocketOption(socket.number, level: Int32(IPPROTO_IPV6), IPV6_MULTICAST_IF, to: interface)
     }
     guard SocketName(origin.address, interface: interface).with({ bind(socket.number, $0, $1) }) == 0 else {

@@ -62,7 +62,7 @@ extension OpenedHost {
     _ logger: Logger
   ) throws {
     let configured = Set(settings.groups.flatMap(\.virtualAddresses).map(\.identity))
-    let here = Set(try kernel.addresses().filter(\.isOurs).map(\.address))
+    let here = Set(try kernel.addresses(where: { $0.isOurs }).map(\.address))
     let stale = memory.addresses.compactMap { VirtualAddress($0) }.filter { former in
       here.contains(former.address) && !configured.contains(former.identity)
     }

@@ -92,8 +92,11 @@ package final class StatusService: Sendable {
           var snapshot = snapshot
           snapshot.hooks = reports
           snapshot.arbiter = arbiter()
-          snapshot.quietAddresses = InterfaceAddress.quiet()
-          if !snapshot.settings.node.isWitness { snapshot.binds = BindCheck() }
+          if !snapshot.settings.node.isWitness {
+            let vips: [VirtualAddress] = snapshot.settings.ownGroups.flatMap(\.virtualAddresses)
+            snapshot.quietAddresses = InstalledAddress.quiet(among: Set(vips.map(\.address)))
+            snapshot.binds = BindCheck()
+          }
           completion(.success(snapshot))
         }
       }

@@ -1,6 +1,6 @@
 // Watches an interface's carrier through netlink events. A change becomes the verdict after the debounce time.
 //
-// A carrier change that reverts within the debounce time is ignored. The link table is also read at every probe
+// A carrier change that reverts within the debounce time is ignored. The interface is also read at every probe
 // interval, in case an event was lost.
 
 import Health
@@ -32,8 +32,8 @@ final class InterfaceClient: ProbeClient {
   func ask() {
     subscribe()
     do throws(SystemError) {
-      let link = try AddressTable().links().first { $0.names.contains(watch.name) }
-      onStep?("read the interfaces")
+      let link: Link? = try Link.named(watch.name)
+      onStep?("read the interface")
       see(Self.fault(of: link, named: watch.name))
     } catch {
       return report(ProbeResult(outcome: .denied(error.operation, error.cause) { .unreachable($0) }))

@@ -65,7 +65,8 @@ struct AddressEntry: Hashable {
   private static func dependents(of entries: [AddressEntry], over socket: inout NetlinkSocket) -> [Listed] {
     let going = Set<AddressEntry>(entries.filter(\.isShared))
     guard !going.isEmpty else { return [] }
-    let listed: [Listed]? = try? socket.dump(Int(RTM_GETADDR), rtgenmsg(rtgen_family: UInt8(AF_INET))) {
+    let key: (Listed) -> AddressEntry = { $0.address.entry }
+    let listed: [Listed]? = try? socket.collect(Int(RTM_GETADDR), payload: [UInt8(AF_INET)], key: key) {
       (message: NetlinkMessage) -> Listed? in
       guard let address = InstalledAddress(message, name: { _ in "" }), address.entry.isShared else { return nil }
       return (address, message.payload)

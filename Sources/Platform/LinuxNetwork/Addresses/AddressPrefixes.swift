@@ -61,7 +61,7 @@ struct AddressPrefixes {
   mutating func choose(for candidates: [Candidate], over socket: inout NetlinkSocket) {
     var leftovers: [Key: [InstalledAddress]] = [:]
     if candidates.contains(where: { vacancies[$0.subnet] == nil }) {
-      guard let installed = Self.installed(over: &socket) else { return isUnsettled = true }
+      guard let installed = try? socket.addresses() else { return isUnsettled = true }
       survey(candidates, among: installed)
       leftovers = Dictionary(grouping: installed.filter(\.isOurs), by: \.place)
     }
@@ -90,7 +90,7 @@ struct AddressPrefixes {
   mutating func review(_ held: [Candidate], over socket: inout NetlinkSocket) {
     (vacancies, isUnsettled) = ([:], false)
     guard !held.isEmpty || !lengths.isEmpty else { return }
-    guard let installed = Self.installed(over: &socket) else { return isUnsettled = true }
+    guard let installed = try? socket.addresses() else { return isUnsettled = true }
     survey(held, among: installed)
     // VIPs that already have their prefix come first, so that they keep it.
     let ordered: [Candidate] =
@@ -158,10 +158,6 @@ struct AddressPrefixes {
       }
       vacancies[candidate.subnet] = !isKnown && !taken.contains(candidate.subnet)
     }
-  }
-
-  private static func installed(over socket: inout NetlinkSocket) -> [InstalledAddress]? {
-    try? socket.dump(Int(RTM_GETADDR)) { message in InstalledAddress(message) { _ in "" } }
   }
 
   private static func add(

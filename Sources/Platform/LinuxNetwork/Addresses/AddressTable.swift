@@ -139,10 +139,12 @@ package final class AddressTable: Sendable {
 
   // MARK: Tables
 
-  /// Every address of the host, Baton's and others'.
-  package func addresses() throws(SystemError) -> [InstalledAddress] {
+  /// The addresses of the host, Baton's and others'.
+  package func addresses(where isWanted: (InstalledAddress) -> Bool = { _ in true }) throws(SystemError)
+    -> [InstalledAddress]
+  {
     do throws(Errno) {
-      return try host.withLock { host throws(Errno) in try host.addresses() }
+      return try host.withLock { host throws(Errno) in try host.addresses(where: isWanted) }
     } catch {
       throw SystemError("list addresses", cause: error)
     }

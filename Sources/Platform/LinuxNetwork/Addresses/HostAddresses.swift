@@ -42,19 +42,11 @@ struct HostAddresses: ~Copyable, Sendable {
     _ = add([], lifetime: nil, isRefresh: false)
   }
 
-  mutating func addresses() throws(Errno) -> [InstalledAddress] {
-    let names = Dictionary(try links().map { ($0.index, $0.name) }, uniquingKeysWith: { first, _ in first })
-    return try socket.dump(Int(RTM_GETADDR)) { message in
-      InstalledAddress(message) { names[$0] ?? "if\($0)" }
-    }
+  mutating func addresses(where isWanted: (InstalledAddress) -> Bool) throws(Errno) -> [InstalledAddress] {
+    try socket.addresses(where: isWanted)
   }
 
-  /// Lists the host's addresses without resolving the names of their interfaces.
-  private mutating func installed() throws(Errno) -> [InstalledAddress] {
-    try socket.dump(Int(RTM_GETADDR)) { message in InstalledAddress(message) { _ in "" } }
-  }
-
-  mutating func links() throws(Errno) -> [Link] { try socket.dump(Int(RTM_GETLINK)) { Link($0) } }
+  mutating func links() throws(Errno) -> [Link] { try socket.links() }
 
   func holds(_ address: IPAddress) -> Bool { held.keys.contains { $0.address == address } }
 
@@ -145,7 +137,7 @@ struct HostAddresses: ~Copyable, Sendable {
     _ outcomes: inout [Errno?]
   ) {
     let taken = outcomes.indices.filter { outcomes[$0]?.code == EEXIST }
-    guard !taken.isEmpty, let installed = try? self.installed() else { return }
+    guard !taken.isEmpty, let installed = try? socket.addresses() else { return }
     let ours = Dictionary(grouping: installed.filter(\.isOurs), by: \.place)
     for number in taken {
       guard let index = try? places.index(of: addresses[number]) else { continue }
@@ -213,7 +205,7 @@ struct HostAddresses: ~Copyable, Sendable {
   private mutating func removeOthers(_ addresses: [VirtualAddress]) -> [Errno?] {
     let strays: [InstalledAddress]
     do throws(Errno) {
-      strays = try installed().filter(\.isOurs)
+      strays = try socket.addresses().filter(\.isOurs)
     } catch {
       return addresses.map { _ in error }
     }
@@ -336,7 +328,7 @@ struct HostAddresses: ~Copyable, Sendable {
 
   /// Installs the subnet routes that the held addresses need, and deletes those that are no longer needed.
   private mutating func settleRoutes() {
-    guard !routes.isEmpty, let installed = try? installed() else { return }
+    guard !routes.isEmpty, let installed = try? socket.addresses() else { return }
     let unneeded = routes.settle(among: installed.filter { !$0.isOurs })
     _ = socket.perform(count: unneeded.count) { number throws(Errno) in try unneeded[number].request(.delete) }
     installRoutes()

@@ -36,7 +36,7 @@ package struct InstalledAddress: Hashable, Sendable {
   package let address: IPAddress
   /// The prefix length, 0 to 32 or 128.
   package let prefixLength: Int
-  package let interface: String
+  package internal(set) var interface: String
   package let interfaceIndex: Int32
   /// The state and options of the address.
   package let flags: Flags
@@ -87,12 +87,30 @@ package struct InstalledAddress: Hashable, Sendable {
   /// The addresses that answer, on the interfaces that pass packets.
   package static func reachable() throws(Errno) -> [InstalledAddress] {
     var socket = try NetlinkSocket()
-    let links: [Link] = try socket.dump(Int(RTM_GETLINK)) { Link($0) }
-    let names = Dictionary(links.filter(\.isUp).map { ($0.index, $0.name) }, uniquingKeysWith: min)
-    let all: [InstalledAddress] = try socket.dump(Int(RTM_GETADDR)) { message in
-      InstalledAddress(message) { names[$0] ?? "" }
+    let up = Set<Int32>(try socket.links().filter(\.isUp).map(\.index))
+    return try socket.addresses { $0.answers && up.contains($0.interfaceIndex) }
+  }
+
+  /// Some addresses of the calling thread's network namespace; none if they cannot be read. Unlike getifaddrs(3), this
+  /// does not list the interfaces, which takes long where there are thousands.
+  package static func all(where isWanted: (InstalledAddress) -> Bool) -> [InstalledAddress] {
+    do throws(Errno) {
+      var socket = try NetlinkSocket()
+      return try socket.addresses(where: isWanted)
+    } catch {
+      return []
     }
-    return all.filter { $0.answers && names[$0.interfaceIndex] != nil }
+  }
+
+  /// Those of these addresses that are on an interface without neighbours, with its name.
+  package static func quiet(among wanted: Set<IPAddress>) -> [IPAddress: String] {
+    var quiet: [IPAddress: String] = [:]
+    let found: [InstalledAddress] = all { wanted.contains($0.address) }
+    for (name, addresses) in Dictionary(grouping: found, by: \.interface) {
+      guard let link = try? Link.named(name), !link.hasNeighbours else { continue }
+      for installed in addresses { quiet[installed.address] = name }
+    }
+    return quiet
   }
 
   /// The same address in the words of the configuration. Baton's own may have another prefix than is configured.
@@ -106,8 +124,7 @@ package struct InstalledAddress: Hashable, Sendable {
   private static func showsTags() -> Bool {
     do throws(Errno) {
       var socket = try NetlinkSocket()
-      let all = try socket.dump(Int(RTM_GETADDR)) { message in InstalledAddress(message) { _ in "" } }
-      return all.contains { $0.protocolTag != 0 }
+      return try socket.addresses().contains { $0.protocolTag != 0 }
     } catch {
       return false
     }
@@ -175,6 +192,8 @@ enum RouteConstants {
   /// IFLA_PROP_LIST and IFLA_ALT_IFNAME of linux/if_link.h, Linux 5.5.
   static let properties = 52
   static let alternativeName = 53
+  /// RTEXT_FILTER_SKIP_STATS of linux/rtnetlink.h.
+  static let skipStatistics: UInt32 = 1 << 3
   /// The multicast group RTNLGRP_IPV6_RULE of linux/rtnetlink.h, which is the 19th, as a bit.
   static let ipv6Rules: Int32 = 1 << 18
   /// IFLA_MACVLAN_MODE and MACVLAN_MODE_BRIDGE of linux/if_link.h.

@@ -221,9 +221,7 @@ struct HostInterfaces: Sendable {
 
   /// All of Baton's interfaces, including those created by its other processes.
   private static func marked(over socket: inout NetlinkSocket) throws(Errno) -> [Marked] {
-    try socket.dump(Int(RTM_GETLINK)) { message in
-      Link(message).flatMap { link in link.mark.map { (link.index, $0) } }
-    }
+    try socket.links(ofKind: "macvlan").compactMap { (link: Link) -> Marked? in link.mark.map { (link.index, $0) } }
   }
 
   /// Silences unused interfaces.

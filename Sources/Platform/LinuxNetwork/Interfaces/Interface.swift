@@ -23,8 +23,7 @@ struct InterfaceQuery {
 
   private static func link(named name: String) throws(Errno) -> Link {
     var socket = try NetlinkSocket()
-    let links = try socket.dump(Int(RTM_GETLINK)) { Link($0) }
-    guard let link = links.first(where: { $0.names.contains(name) }) else { throw Errno(code: ENODEV) }
+    guard let link = try socket.link(named: name) else { throw Errno(code: ENODEV) }
     return link
   }
 

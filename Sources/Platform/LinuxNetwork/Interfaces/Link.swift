@@ -66,9 +66,19 @@ extension Link {
   package static func all() throws(SystemError) -> [Link] {
     do throws(Errno) {
       var socket = try NetlinkSocket()
-      return try socket.dump(Int(RTM_GETLINK)) { Link($0) }
+      return try socket.links()
     } catch {
       throw SystemError("list interfaces", cause: error)
+    }
+  }
+
+  /// The interface with this name or alternative name, if there is one.
+  package static func named(_ name: String) throws(SystemError) -> Link? {
+    do throws(Errno) {
+      var socket = try NetlinkSocket()
+      return try socket.link(named: name)
+    } catch {
+      throw SystemError("look up interface \(name)", cause: error)
     }
   }
 

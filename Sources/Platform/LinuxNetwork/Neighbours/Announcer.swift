@@ -87,7 +87,7 @@ package final class Announcer: Sendable {
   ///
   /// - Returns: Those addresses.
   package func announce(own addresses: [IPAddress], on interface: String) -> [IPAddress] {
-    let here = InterfaceAddress.all().filter { $0.interface == interface && addresses.contains($0.address) }
+    let here = InstalledAddress.all { addresses.contains($0.address) }.filter { $0.interface == interface }
     _ = announce(here.map { VirtualAddress(address: $0.address, prefixLength: $0.address.width, interface: interface) })
     return here.map(\.address)
   }
@@ -111,6 +111,14 @@ package final class Announcer: Sendable {
     } catch {
       return .failure(error)
     }
+  }
+
+  /// The addresses on the interfaces that are set up, without the link-local ones.
+  fileprivate func addressesOfLiveInterfaces() -> [InstalledAddress] {
+    let query = InterfaceQuery(socket: socket.number)
+    let all: [InstalledAddress] = InstalledAddress.all { !$0.address.isLinkLocal }
+    let up: Set<String> = Set(all.map(\.interface)).filter { ((try? query.flags(of: $0)) ?? 0) & Int32(IFF_UP) != 0 }
+    return all.filter { up.contains($0.interface) }
   }
 
   private func send(_ frame: [UInt8], to target: Target) throws(Errno) { try transmit(frame, on: target.index) }
@@ -149,7 +157,7 @@ package final class Announcer: Sendable {
 package struct AnnouncementTargets {
   private let announcer: Announcer
   private var known: [String: Result<Target?, Errno>] = [:]
-  private var others: [InterfaceAddress]?
+  private var others: [InstalledAddress]?
   private let table: AddressTable?
   /// The link-local address that each interface asks from, by its index.
   private var sources: [Int32: IPAddress?] = [:]
@@ -190,7 +198,7 @@ package struct AnnouncementTargets {
 
   private mutating func usual(for address: VirtualAddress) throws(Errno) -> [Target] {
     if let own = try target(named: address.interface) { return [own] }
-    let others = others ?? InterfaceAddress.all().filter { $0.isUp && $0.hasNeighbours && !$0.address.isLinkLocal }
+    let others = others ?? announcer.addressesOfLiveInterfaces()
     self.others = others
     let names = Set(others.filter { $0.address.family == address.address.family }.map(\.interface))
     // Skip an unusable interface, so that the others still work.

@@ -46,7 +46,7 @@ package enum NeighbourTable {
 
   /// The MAC addresses at which some hosts are known, in the calling thread's network namespace; none that cannot be read.
   package static func hardwareAddresses(of hosts: Set<IPAddress>) -> Set<HardwareAddress> {
-    read(Int(RTM_GETNEIGH)) { message in
+    read { message in
       // struct ndmsg has 12 bytes. NDA_DST and NDA_LLADDR follow.
       var address: IPAddress?
       var hardwareAddress: HardwareAddress?
@@ -63,7 +63,7 @@ package enum NeighbourTable {
 
   /// The MAC addresses of this host's own interfaces.
   package static func ownHardwareAddresses() -> Set<HardwareAddress> {
-    read(Int(RTM_GETLINK)) { Link($0)?.hardwareAddress }
+    Set(((try? Link.all()) ?? []).compactMap(\.hardwareAddress))
   }
 
   /// Has the kernel ask at once for those behind an interface that have not answered. By itself it asks again after a second,
@@ -85,10 +85,10 @@ package enum NeighbourTable {
     }
   }
 
-  private static func read(_ type: Int, _ read: (NetlinkMessage) -> HardwareAddress?) -> Set<HardwareAddress> {
+  private static func read(_ read: (NetlinkMessage) -> HardwareAddress?) -> Set<HardwareAddress> {
     do throws(Errno) {
       var socket = try NetlinkSocket()
-      return Set(try socket.dump(type, read))
+      return Set(try socket.dump(Int(RTM_GETNEIGH), read))
     } catch {
       return []
     }

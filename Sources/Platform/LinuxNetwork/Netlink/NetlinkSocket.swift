@@ -58,7 +58,7 @@ struct NetlinkSocket: ~Copyable, @unchecked Sendable {
   /// How many datagrams from other senders (root may send them) are skipped while waiting for one from the kernel.
   private static let toleratedStrays = 64
   /// How often a list that changed while it was read is read again.
-  private static let dumpAttempts = 8
+  static let dumpAttempts = 8
 }
 
 extension NetlinkSocket {
@@ -113,10 +113,10 @@ extension NetlinkSocket {
 
   mutating func carryOut(_ request: borrowing RouteRequest) throws(Errno) { _ = try ask(request) }
 
-  /// Reads a whole table of the kernel's, such as all addresses.
+  /// Reads a whole table of the kernel's, such as all neighbours.
   ///
   /// - Parameters:
-  ///   - type: `RTM_GETADDR` or `RTM_GETLINK`.
+  ///   - type: `RTM_GET…`
   ///   - read: Turns one message of the answer into an element; nil skips it.
   /// - Throws: The cause; EAGAIN when the table changed during each of several readings.
   mutating func dump<Element>(
@@ -148,17 +148,44 @@ extension NetlinkSocket {
     _ read: (NetlinkMessage) -> Element?
   ) throws(Errno) -> [Element] {
     for _ in 0..<Self.dumpAttempts {
-      if let table = try dumpOnce(type, payload, read) { return table }
+      let (table, isConsistent) = try dumpOnce(type, payload, read)
+      if isConsistent { return table }
     }
     throw Errno(code: EAGAIN, detail: "the table kept changing while it was read")
   }
 
-  /// One reading of a table; nil when it changed meanwhile.
+  /// Reads a table that may never hold still. A reading during a change may skip or repeat an element, so unless one is
+  /// consistent, the result has the newest state of each element that any of them had.
+  mutating func collect<Element, Key: Hashable>(
+    _ type: Int,
+    payload: [UInt8],
+    readings: Int = NetlinkSocket.dumpAttempts,
+    key: (Element) -> Key,
+    _ read: (NetlinkMessage) -> Element?
+  ) throws(Errno) -> [Element] {
+    var all: [Element] = []
+    var positions: [Key: Int] = [:]
+    for _ in 0..<readings {
+      let (table, isConsistent) = try dumpOnce(type, payload, read)
+      if isConsistent { return table }
+      for element in table {
+        if let position = positions[key(element)] {
+          all[position] = element
+        } else {
+          positions[key(element)] = all.count
+          all.append(element)
+        }
+      }
+    }
+    return all
+  }
+
+  /// Reads a table once. The reading is not consistent if the table changed meanwhile.
   private mutating func dumpOnce<Element>(
     _ type: Int,
     _ payload: [UInt8],
     _ read: (NetlinkMessage) -> Element?
-  ) throws(Errno) -> [Element]? {
+  ) throws(Errno) -> (table: [Element], isConsistent: Bool) {
     let request = try RouteRequest(Int32(type), NLM_F_DUMP, payload[...])
     var bytes: [UInt8] = []
     let sequence = complete(request, into: &bytes)
@@ -172,7 +199,7 @@ extension NetlinkSocket {
         switch Int32(message.type) {
         case NLMSG_DONE, NLMSG_ERROR:
           if let error = NetlinkAcknowledgement(message)?.error { throw error }
-          if Int32(message.type) == NLMSG_DONE { return isConsistent ? table : nil }
+          if Int32(message.type) == NLMSG_DONE { return (table, isConsistent) }
         default:
           if let element = read(message) { table.append(element) }
         }

@@ -32,7 +32,7 @@ package struct NetworkMonitor: ~Copyable, Sendable {
     do throws(Errno) {
       let subscription = try Self.subscribe(receiveBuffer: receiveBuffer)
       var tables = try NetlinkSocket()
-      decoder = NetworkEventDecoder(links: try tables.dump(Int(RTM_GETLINK)) { Link($0) })
+      decoder = NetworkEventDecoder(links: try tables.links())
       self.tables = tables
       socket = subscription
     } catch {
@@ -131,6 +131,6 @@ package struct NetworkMonitor: ~Copyable, Sendable {
 
   /// The interfaces; nil when they cannot be read, such as while they keep changing.
   private static func links(from tables: inout NetlinkSocket) -> [Link]? {
-    try? tables.dump(Int(RTM_GETLINK)) { Link($0) }
+    try? tables.links()
   }
 }

@@ -362,5 +362,7 @@ final class Kernel: Sendable {
 
   func links() throws(SystemError) -> [Link] { try table.links() }
 
-  func addresses() throws(SystemError) -> [InstalledAddress] { try table.addresses() }
+  func addresses(where isWanted: (InstalledAddress) -> Bool = { _ in true }) throws(SystemError) -> [InstalledAddress] {
+    try table.addresses(where: isWanted)
+  }
 }
