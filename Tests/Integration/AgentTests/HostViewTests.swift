@@ -45,6 +45,27 @@ struct HostViewTests {
     view.take(links: links, addresses: [])
   }
 
+  @Test func `own addresses keep the kernel's order as others come`() throws {
+    func installed(_ text: String) throws -> InstalledAddress {
+      let address = try #require(IPAddress(text))
+      return InstalledAddress(
+        address: address,
+        prefixLength: 24,
+        interface: "eth0",
+        interfaceIndex: 2,
+        flags: [],
+        protocolTag: 0,
+        lifetime: nil
+      )
+    }
+    var view = view
+    view.take(addresses: try ["192.0.2.9", "192.0.2.1", "fe80::9", "fe80::1"].map(installed))
+    for text in ["192.0.2.5", "fe80::5", "192.0.2.9", "fe80::1"] { view.add(try installed(text)) }
+    let own = view.ownInterfaces.addresses[2] ?? []
+    #expect(own.filter { $0.family == .v4 }.map(\.description) == ["192.0.2.9", "192.0.2.1", "192.0.2.5"])
+    #expect(own.filter { $0.family == .v6 }.map(\.description) == ["fe80::5", "fe80::9", "fe80::1"])
+  }
+
   @Test func `an address is known whatever its prefix length`() {
     var view = view
     view.add(Self.installed(32, on: 2, tag: Self.ours))

@@ -123,14 +123,65 @@ extension KernelTests {
       try watch.wait { $0 == .added(v4) }
     }
 
-    @Test func theDescriptorMayBeReadByAnother() throws {
-      var (descriptor, decoder) = try namespace.run { Parts(try NetworkMonitor().release()) }.content
-      defer { close(descriptor) }
+    @Test func anOverflowLosesNoChangeOfAnInterface() throws {
+      try namespace.ip(["link add x0 type bridge", "link add br0 type bridge"])
+      let watch = try Watch(in: namespace, receiveBuffer: 4_096)
+      let noise = (0..<20).map { "link add other\($0) type bridge" }
+      try namespace.ip(noise + ["link del x0", "link set v0 down", "link add y0 type bridge"])
+      try watch.wait { $0 == .overflow }
+      let expected: Set<Sighting> = [.linkRemoved("x0"), .link("v0", isUp: false), .link("y0", isUp: false), .overflow]
+      #expect(Set(watch.seen) == expected)
+    }
+
+    private static func added(_ text: String) throws -> Sighting {
+      let parts = text.split(separator: "/").map { String($0) }
+      let address = try #require(IPAddress(parts[0]))
+      return .added(VirtualAddress(address: address, prefixLength: try #require(Int(parts[1])), interface: "other"))
+    }
+
+    @Test func otherInterfacesCauseNoEvent() throws {
+      let watch = try Watch(in: namespace)
+      try namespace.makePair("pod0", "pod1")
+      try namespace.ip(["addr add 172.17.0.1/16 dev pod0", "addr add fe80::1/64 dev pod0 nodad", "link del pod0"])
       #expect(table.add([v4]) == [])
-      var buffer = [UInt8](repeating: 0, count: 65_536)
-      let count = read(descriptor, &buffer, buffer.count)
-      #expect(decoder.events(in: buffer[..<max(count, 0)]).map(Sighting.init) == [.added(v4)])
-      #expect(read(descriptor, &buffer, buffer.count) == -1 && errno == EAGAIN)
+      try watch.wait { $0 == .added(v4) }
+      #expect(watch.seen == [.added(v4)])
+    }
+
+    @Test(arguments: ["10.0.0.9/32", "10.200.0.1/8"])
+    func anInterfaceEntersWithAllItsAddressesWhenOneOverlaps(address: String) throws {
+      try namespace.ip(["link add other type bridge", "addr add 172.17.0.1/16 dev other"])
+      let watch = try Watch(in: namespace)
+      try namespace.ip(["addr add \(address) dev other", "link del other"])
+      try watch.wait { $0 == .linkRemoved("other") }
+      let added = try ["172.17.0.1/16", address].map(Self.added)
+      #expect(Array(watch.seen.prefix(3)) == [.link("other", isUp: false)] + added)
+    }
+
+    @Test func theMasterOfAKnownInterfaceEnters() throws {
+      try namespace.ip(["link add other type bridge"])
+      let watch = try Watch(in: namespace)
+      try namespace.ip(["link set v0 master other"])
+      try watch.wait { $0 == .link("other", isUp: false) }
+    }
+
+    @Test func aWiderScopeReportsItsNewInterfacesAtOnce() throws {
+      try namespace.ip(["link add other type bridge", "addr add 172.17.0.1/16 dev other"])
+      var monitor = try namespace.run { try NetworkMonitor(NetworkScope(names: ["v0"])).boxed() }.take()
+      let before = monitor.links.map(\.name)
+      #expect(before == ["v0"])
+      let seen = monitor.follow(NetworkScope(names: ["other"])).map(Sighting.init)
+      let added = try Self.added("172.17.0.1/16")
+      #expect(seen == [.link("other", isUp: false), added])
+    }
+
+    @Test(arguments: ["lo", "v0"])
+    func vipsWithoutNeighboursConcernEveryNetwork(interface: String) throws {
+      try namespace.ip(["link add other type bridge", "addr add 172.17.0.1/16 dev other", "link add bare type bridge"])
+      var scope = NetworkScope(names: [interface])
+      scope.announced = [interface]
+      let names = try namespace.run { [scope] in try NetworkMonitor(scope).links.map(\.name) }
+      #expect(names == (interface == "lo" ? ["lo", "other"] : ["v0"]))
     }
   }
 }
@@ -163,7 +214,9 @@ private final class Watch {
   private(set) var seen: [Sighting] = []
 
   init(in namespace: Namespace, receiveBuffer: Int32 = NetworkMonitor.defaultReceiveBuffer) throws {
-    monitor = try namespace.run { try NetworkMonitor(receiveBuffer: receiveBuffer).boxed() }.take()
+    var scope = NetworkScope(names: ["v0", "br0", "m0", "x0", "y0"])
+    scope.networks = [IPNetwork(of: IPAddress(v4: 0x0a00_0000), prefixLength: 24)]
+    monitor = try namespace.run { [scope] in try NetworkMonitor(scope, receiveBuffer: receiveBuffer).boxed() }.take()
   }
 
   /// Waits at most five seconds for an event, on the descriptor as an event loop does.
@@ -175,14 +228,6 @@ private final class Watch {
       }
       seen += try monitor.readEvents().map(Sighting.init)
     }
-  }
-}
-
-private struct Parts {
-  let content: (Int32, NetworkEventDecoder)
-
-  init(_ parts: (descriptor: Int32, decoder: NetworkEventDecoder)) {
-    content = (parts.descriptor, parts.decoder)
   }
 }
 

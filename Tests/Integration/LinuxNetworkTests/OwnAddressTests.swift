@@ -146,7 +146,7 @@ extension KernelTests.AddressTableTests {
     #expect(try hasIPv6() == false)
 
     // The kernel says only that it was switched on again.
-    var monitor = try namespace.run { try NetworkMonitor().boxed() }.take()
+    var monitor = try namespace.run { try NetworkMonitor(NetworkScope(names: ["d0"])).boxed() }.take()
     try turn("ipv6/conf/d0/disable_ipv6", on: false)
     var heard: [Bool] = []
     while !heard.contains(true) {

@@ -26,10 +26,11 @@ extension OpenedHost {
     if isRealtime { kernel.perform { _ = Realtime.raiseThread() } }
     Self.removeRouting(configuration.settings, memory, kernel, process.logger)
     try Self.removeForgotten(configuration.settings, memory, kernel, process.logger)
-    // The monitor is opened before the tables are read, so that no change in between is missed.
-    news = NetworkWatch(try NetworkMonitor())
-    links = try kernel.links()
-    addresses = try kernel.addresses()
+    // The monitor is opened before the addresses are read, so that no change in between is missed.
+    let monitor = try NetworkMonitor(configuration.settings.networkScope)
+    links = monitor.links
+    addresses = try kernel.addresses(on: Set(links.map(\.index)))
+    news = NetworkWatch(consume monitor)
   }
 
   private static func watch(_ guardian: GuardianLink, _ services: Services, _ manager: ServiceManager) {

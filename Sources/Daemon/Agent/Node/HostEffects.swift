@@ -73,6 +73,7 @@ final class HostEffects {
       programs, neighbours, pinger, holds, refusals, drains, routers, speaker, healthPorts, providers, conntrack,
       vipCheck, publishedPorts,
     ]
+    network.observers = parts
   }
 
   func carryOut(_ effect: Effect, for driver: NodeDriver) -> LeaseLoss? {

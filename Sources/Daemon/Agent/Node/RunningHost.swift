@@ -21,6 +21,7 @@ struct RunningHost {
   private let load: ProbeLoadWatch
   private let helper: HelperWatch
   private let stranded: StrandedClients
+  private let reportNetwork: NetworkWatch.Report
 
   /// Sends the guardian its cleanup plan, and routes network events and probe results to the node.
   init(
@@ -34,7 +35,8 @@ struct RunningHost {
     self.isGated = isGated
     // The guardian gets its plan only once the node runs, so that it does not restart an agent that failed to start.
     host.guardian.setPlan(Self.plan(settings, host, isGated: isGated))
-    host.news.start(services.journal) { events in node.execute { $0.networkChanged(events) } }
+    reportNetwork = { events in node.execute { $0.networkChanged(events) } }
+    host.news.start(services.journal, report: reportNetwork)
     services.balancing.watchVerdicts { groups in node.execute { $0.driver.handle(.serversProbed(groups)) } }
     services.balancing.connect(peers: DrainHandle(node: node))
     let stranded = StrandedClients(cluster: settings.cluster) { [journal = services.journal] in journal.warn($0) }
@@ -67,8 +69,11 @@ struct RunningHost {
 
   var isRealtime: Bool { host.isRealtime }
 
-  /// Tells the guardian of new addresses, which must precede adding them.
-  func prepare(for settings: ClusterSettings) { host.guardian.setPlan(Self.plan(settings, host, isGated: isGated)) }
+  /// Tells the guardian of new addresses, and the node of their interfaces. Both must precede adding them.
+  func prepare(for settings: ClusterSettings) {
+    host.guardian.setPlan(Self.plan(settings, host, isGated: isGated))
+    host.news.follow(settings.networkScope, report: reportNetwork)
+  }
 
   func probe(_ configuration: NodeConfiguration) {
     var vips: [String: Set<IPAddress>] = [:]

@@ -60,7 +60,7 @@ final class InterfaceClient: ProbeClient {
   private func subscribe() {
     guard watched == nil else { return }
     do {
-      let monitor = try NetworkMonitor()
+      let monitor = try NetworkMonitor(NetworkScope(names: [watch.name]))
       watched = try WatchedDescriptor(monitor.descriptor, on: loop) { [weak self] in self?.hear() }
       self.monitor = consume monitor
     } catch {
@@ -83,11 +83,7 @@ final class InterfaceClient: ProbeClient {
       switch event {
       case .link(let link) where link.names.contains(watch.name): see(Self.fault(of: link, named: watch.name))
       case .linkRemoved(watch.name): see(Self.fault(of: nil, named: watch.name))
-      case .overflow:
-        if let links = try? AddressTable().links() {
-          see(Self.fault(of: links.first { $0.names.contains(watch.name) }, named: watch.name))
-        }
-      case .link, .linkRemoved, .addressAdded, .addressRemoved, .routingRemoved: break
+      case .link, .linkRemoved, .addressAdded, .addressRemoved, .routingRemoved, .overflow: break
       }
     }
   }

@@ -18,14 +18,14 @@ package enum NetworkEvent: Hashable, Sendable {
   case linkRemoved(String)
   /// A route of Baton's or a rule of anybody's is gone.
   case routingRemoved
-  /// Events were lost. Read the tables again: anything may have changed.
+  /// Events were lost. The interfaces have been brought up to date; read the addresses and routes again.
   case overflow
 }
 
 /// Turns netlink datagrams into events.
 package struct NetworkEventDecoder: Sendable {
   /// The interfaces by index, as far as told.
-  private var links: [Int32: Link]
+  private(set) var links: [Int32: Link]
 
   /// - Parameter links: The interfaces there are.
   package init(links: [Link]) {
@@ -37,24 +37,19 @@ package struct NetworkEventDecoder: Sendable {
     NetlinkMessage.all(in: datagram).flatMap { events(in: $0) }
   }
 
-  /// The events that bring what was told so far up to a newer reading of the interfaces. An interface that is gone is
-  /// left to its own event, which follows.
-  package mutating func events(from newer: [Link]) -> [NetworkEvent] {
-    newer.filter { links[$0.index] != $0 }.flatMap { changed(to: $0) }
-  }
-
-  private mutating func changed(to link: Link) -> [NetworkEvent] {
+  mutating func changed(to link: Link) -> [NetworkEvent] {
     let former = links.updateValue(link, forKey: link.index)?.names ?? []
     return former.filter { !link.names.contains($0) }.map { .linkRemoved($0) } + [.link(link)]
   }
 
-  private mutating func events(in message: NetlinkMessage) -> [NetworkEvent] {
-    let name = { [links] (index: Int32) in links[index]?.name ?? "if\(index)" }
+  private func name(of index: Int32) -> String { links[index]?.name ?? "if\(index)" }
+
+  mutating func events(in message: NetlinkMessage) -> [NetworkEvent] {
     switch Int(message.type) {
     case Int(RTM_NEWADDR):
-      return InstalledAddress(message, name: name).map { [.addressAdded($0)] } ?? []
+      return InstalledAddress(message, name: { name(of: $0) }).map { [.addressAdded($0)] } ?? []
     case Int(RTM_DELADDR):
-      return InstalledAddress(message, name: name).map { [.addressRemoved($0)] } ?? []
+      return InstalledAddress(message, name: { name(of: $0) }).map { [.addressRemoved($0)] } ?? []
     case Int(RTM_NEWLINK):
       return Link(message).map { changed(to: $0) } ?? []
     case Int(RTM_DELLINK):

@@ -1,15 +1,9 @@
-// Hears of every change to interfaces and addresses within microseconds of it, over a netlink socket that an event
-// loop can watch.
+// Hears of changes to interfaces and addresses within microseconds, over a netlink socket that an event loop can watch.
 //
 // A lost carrier has a catch: the kernel knows it at once but holds its event back for up to a second when there was
 // another carrier event within the last one, and a bridge over a dead port always comes second (net/core/link_watch.c;
-// measured: 1.0 s for the bridge, 0.1 ms for the port). And that IPv6 was switched on for a link is told apart from the
-// link. So any message about a link is taken as a hint to look at all of them.
-//
-// Two ways to drive it. Watch `descriptor` for readability and call `readEvents()`; or hand the descriptor to an event
-// loop that reads by itself with `release()` and decode what it reads, one datagram a read. In the second way the
-// looking at all links is the caller's (`NetworkEventDecoder.events(from:)`), and lost events show as the error ENOBUFS
-// of a read: open a new monitor and read the tables again.
+// measured: 1.0 s for the bridge, 0.1 ms for the port). And no message about a link says that IPv6 was switched on or
+// off. So the kernel is asked about the few interfaces that a message casts doubt on.
 
 import CLinux
 import CNetlink
@@ -18,21 +12,27 @@ import System
 
 /// A subscription to changes of interfaces and addresses.
 package struct NetworkMonitor: ~Copyable, Sendable {
-  private let socket: OwnedDescriptor
+  private var socket: OwnedDescriptor
   private var tables: NetlinkSocket
-  private var decoder: NetworkEventDecoder
+  private var decoder: ScopedDecoder
   private var buffer = [UInt8](repeating: 0, count: Self.largestDatagram)
+  /// The events that are decoded and not yet returned. They outlast an error, since the decoder would not repeat them.
+  private var pending: [NetworkEvent] = []
+  private let receiveBuffer: Int32
 
   /// Subscribes in the network namespace of the calling thread. Whatever changes from then on is heard of; read the
-  /// tables after this, not before, to miss nothing in between.
+  /// addresses after this, not before, to miss nothing in between.
   ///
   /// - Parameter receiveBuffer: How many bytes of events may wait, the kernel's overhead included (about 1 KiB for an
   ///   address, 2 to 4 KiB for an interface); memory is used only while they wait. More than that is an overflow.
-  package init(receiveBuffer: Int32 = defaultReceiveBuffer) throws(SystemError) {
+  package init(_ scope: NetworkScope, receiveBuffer: Int32 = defaultReceiveBuffer) throws(SystemError) {
     do throws(Errno) {
       let subscription = try Self.subscribe(receiveBuffer: receiveBuffer)
       var tables = try NetlinkSocket()
-      decoder = NetworkEventDecoder(links: try tables.links())
+      var decoder = ScopedDecoder(scope)
+      _ = try Self.read(&tables, into: &decoder)
+      self.receiveBuffer = receiveBuffer
+      self.decoder = decoder
       self.tables = tables
       socket = subscription
     } catch {
@@ -43,50 +43,68 @@ package struct NetworkMonitor: ~Copyable, Sendable {
   /// The socket, non-blocking, readable when there are events.
   package var descriptor: Int32 { socket.number }
 
+  /// The interfaces in the scope, as of the events returned so far.
+  package var links: [Link] { decoder.links }
+
   /// The events that wait, in their order; none when there are none. Returns after a bounded number of datagrams: the
-  /// descriptor stays readable when there are more. After a loss the one event is `overflow`: what still waits is
-  /// dropped, since the tables that the caller reads next are newer.
+  /// descriptor stays readable when there are more. After a loss the last event is `overflow`.
   ///
-  /// - Throws: Only what makes the socket useless, so do not go on after it; lost events are the event `overflow`.
+  /// - Throws: Only what makes the socket useless, so `reopen` it afterwards.
   package mutating func readEvents() throws(SystemError) -> [NetworkEvent] {
-    do throws(Errno) {
-      var events: [NetworkEvent] = []
-      var isAboutLink = false
-      for _ in 0..<Self.datagramsAtOnce {
-        switch receiveNetlink(socket.number, into: &buffer) {
-        case .success(let count?):
-          events += decoder.events(in: buffer[..<count])
-          isAboutLink = isAboutLink || Self.isAboutLink(buffer[..<count])
-        case .success(nil):
-          continue
-        case .failure(let error) where error.code == EAGAIN:
-          return isAboutLink ? withHeldBackLinks(events) : events
-        case .failure(let error) where error.code == ENOBUFS:
-          discardPending()
-          // An interface whose name cannot be refreshed now is still told by the events to come.
-          if let links = Self.links(from: &tables) { decoder = NetworkEventDecoder(links: links) }
-          return [.overflow]
-        case .failure(let error):
-          throw error
-        }
+    for _ in 0..<Self.datagramsAtOnce {
+      let received: Result<Int?, Errno> = receiveNetlink(socket.number, into: &buffer)
+      if case .failure(let error) = received {
+        if error.code == EAGAIN { break }
+        guard error.code == ENOBUFS else { throw SystemError("read network events", cause: error) }
+        discardPending()
+        return try catchUp()
       }
-      return isAboutLink ? withHeldBackLinks(events) : events
-    } catch {
-      throw SystemError("read network events", cause: error)
+      guard case .success(let count?) = received else { continue }
+      for message in NetlinkMessage.all(in: buffer[..<count]) { pending += decoder.events(in: message) }
     }
+    for index in decoder.takeDoubtful() {
+      // The removal of an interface is left to its own event, which follows.
+      if let link = try? tables.link(at: index) { pending += decoder.take(link) }
+    }
+    return exchange(&pending, with: [])
   }
 
-  /// Adds what the kernel knows of links but holds back or tells elsewhere. Where the links cannot be read just
-  /// now, the caller is told to read the tables, and no event is lost.
-  private mutating func withHeldBackLinks(_ events: [NetworkEvent]) -> [NetworkEvent] {
-    guard let links = Self.links(from: &tables) else { return events + [.overflow] }
-    return events + decoder.events(from: links)
+  /// Replaces the socket, and with it the descriptor. The last event is `overflow`.
+  package mutating func reopen() throws(SystemError) -> [NetworkEvent] {
+    do throws(Errno) {
+      socket = try Self.subscribe(receiveBuffer: receiveBuffer)
+    } catch {
+      throw SystemError("watch interfaces and addresses", cause: error)
+    }
+    return try catchUp()
   }
 
-  /// Hands over the descriptor, to be closed by the new owner, and the decoder for the datagrams read from it.
-  package consuming func release() -> (descriptor: Int32, decoder: NetworkEventDecoder) {
-    let decoder = decoder
-    return (socket.release(), decoder)
+  /// Changes the scope, and returns the events of the interfaces that enter it.
+  package mutating func follow(_ scope: NetworkScope) -> [NetworkEvent] {
+    // A few changes have no event, such as a new alternative name of an interface that is down.
+    pending += (try? Self.read(&tables, into: &decoder)) ?? []
+    pending += decoder.follow(scope)
+    return exchange(&pending, with: [])
+  }
+
+  private mutating func catchUp() throws(SystemError) -> [NetworkEvent] {
+    do throws(Errno) {
+      pending += try Self.read(&tables, into: &decoder)
+    } catch {
+      throw SystemError("list interfaces and addresses", cause: error)
+    }
+    return exchange(&pending, with: []) + [.overflow]
+  }
+
+  private static func read(_ tables: inout NetlinkSocket, into decoder: inout ScopedDecoder) throws(Errno)
+    -> [NetworkEvent]
+  {
+    var links: [Link] = try tables.links()
+    // An interface that the listing has skipped must not count as deleted.
+    for index in decoder.shown.subtracting(links.map(\.index)) {
+      if let link = try tables.link(at: index) { links.append(link) }
+    }
+    return decoder.take(links: links, addresses: try tables.addresses())
   }
 
   /// Room for several thousand events.
@@ -102,10 +120,6 @@ package struct NetworkMonitor: ~Copyable, Sendable {
     for _ in 0..<Self.mostDiscarded {
       if case .failure(let error) = receiveNetlink(socket.number, into: &buffer), error.code != ENOBUFS { return }
     }
-  }
-
-  private static func isAboutLink(_ datagram: ArraySlice<UInt8>) -> Bool {
-    NetlinkMessage.all(in: datagram).contains { [Int(RTM_NEWLINK), Int(RTM_DELLINK)].contains(Int($0.type)) }
   }
 
   private static func subscribe(receiveBuffer: Int32) throws(Errno) -> OwnedDescriptor {
@@ -127,10 +141,5 @@ package struct NetworkMonitor: ~Copyable, Sendable {
     }
     guard result == 0 else { throw .current }
     return socket
-  }
-
-  /// The interfaces; nil when they cannot be read, such as while they keep changing.
-  private static func links(from tables: inout NetlinkSocket) -> [Link]? {
-    try? tables.links()
   }
 }

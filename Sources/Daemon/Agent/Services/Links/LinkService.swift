@@ -39,18 +39,6 @@ final class LinkService {
     hasFailed = false
   }
 
-  /// Ignores events about VIPs, because every refresh of a VIP causes one.
-  func review(_ view: HostView, after events: [NetworkEvent], for driver: NodeDriver) {
-    let isRelevant: Bool = events.contains { event in
-      switch event {
-      case .addressAdded(let address), .addressRemoved(let address): !address.isOurs
-      case .link, .linkRemoved: true
-      case .routingRemoved, .overflow: false
-      }
-    }
-    if isRelevant { review(view, for: driver) }
-  }
-
   func review(_ view: HostView, for driver: NodeDriver) {
     let former: LinkLayout = layout
     layout.update(plan, links: view.links, addresses: view.foreignAddresses)

@@ -14,12 +14,15 @@ import System
 final class HostNetwork {
   private(set) var view = HostView()
   let linkChecks: LinkService
+  var observers: [any HostService] = []
+  /// The interfaces as last reported to the observers.
+  private var interfaces: OwnInterfaces?
   /// Tracks whether the node's own heartbeat addresses are usable on this host.
   private(set) var own = OwnAddresses()
   /// The results of address changes that have not yet been passed to the node.
   private let answers = BatchQueue<Answer>()
   private var reading = Reading.none
-  /// Whether any group has routes. They may use any interface, and the kernel drops them with it without an event.
+  /// Whether any group has routes. The kernel drops them with their interface, without an event.
   private var hasRoutes = false
   /// Which interfaces have the node's own addresses, on which they are usable, and the state last reported to the node.
   private var reach = Reach()
@@ -131,6 +134,9 @@ final class HostNetwork {
   // MARK: What the kernel reports
 
   func changed(_ events: [NetworkEvent], for driver: NodeDriver) {
+    let mayChangeInterfaces: Bool = events.contains(where: Self.mayChangeInterfaces)
+    // A reading that is under way may be older than these events.
+    if mayChangeInterfaces, reading == .underWay { reading = .outdated }
     var mayNeedRoutes = false
     for event in events {
       if concernsOwnAddress(event, driver.settings) { readTables(for: driver) }
@@ -171,25 +177,38 @@ final class HostNetwork {
         readTables(for: driver)
       }
     }
-    linkChecks.review(view, after: events, for: driver)
+    if mayChangeInterfaces { reportInterfaces(to: driver) }
     if mayNeedRoutes { kernel.reviewRoutes() }
     report(view.bars, to: driver)
+  }
+
+  /// Events about VIPs do not count, because every refresh of a VIP causes one.
+  private static func mayChangeInterfaces(_ event: NetworkEvent) -> Bool {
+    switch event {
+    case .addressAdded(let address), .addressRemoved(let address): !address.isOurs
+    case .link, .linkRemoved: true
+    case .routingRemoved, .overflow: false
+    }
+  }
+
+  private func reportInterfaces(to driver: NodeDriver) {
+    let new: OwnInterfaces = view.ownInterfaces
+    if exchange(&interfaces, with: new) != new {
+      for observer in observers { observer.interfacesChanged(new, for: driver) }
+    }
+    linkChecks.review(view, for: driver)
   }
 
   private func concernsRoutes(_ address: InstalledAddress) -> Bool {
     !address.isOurs && (hasRoutes || view.interfaces.contains(address.interface) || view.isInSubnet(address.address))
   }
 
-  /// Whether an event may change which of the node's own addresses work, or whether an interface has IPv6. An address
-  /// is unusable during duplicate address detection, a carrier may come late, and link-local addresses come and go with
-  /// IPv6.
+  /// Whether an event may change which of the node's own addresses work. An address is unusable during duplicate address
+  /// detection, and a carrier may come late.
   private func concernsOwnAddress(_ event: NetworkEvent, _ settings: ClusterSettings) -> Bool {
     switch event {
-    // Each refresh of a VIP causes an event, so a link-local VIP must not match the next case.
-    case .addressAdded(let address) where address.isOurs: settings.node.boundAddresses.contains(address.address)
     case .addressAdded(let address), .addressRemoved(let address):
       settings.node.boundAddresses.contains(address.address)
-        || address.address.isLinkLocal && view.interfaces.contains(address.interface)
     case .link(let link): reach.interfaces.contains(link.name)
     case .linkRemoved(let name): reach.interfaces.contains(name)
     case .routingRemoved, .overflow: false
@@ -203,27 +222,18 @@ final class HostNetwork {
     case outdated
   }
 
-  /// Rereads the links and addresses on the kernel thread, after all jobs submitted earlier.
-  func readTables(for driver: NodeDriver, attempt: Int = 1) {
+  /// Rereads the addresses on the kernel thread, after all jobs submitted earlier. Events keep the links up to date.
+  func readTables(for driver: NodeDriver) {
     guard reading == .none else { return reading = .outdated }
     reading = .underWay
     let bound = NIOLoopBound((network: self, driver: driver), eventLoop: driver.eventLoop)
+    let indexes = Set<Int32>(view.links.keys)
     kernel.perform { [kernel, journal] in
       do throws(SystemError) {
-        let links = try kernel.links()
-        let addresses = try kernel.addresses()
+        let addresses: [InstalledAddress] = try kernel.addresses(on: indexes)
         bound.execute { (network, driver) in
-          network.take(links: links, addresses: addresses, for: driver)
+          network.take(addresses: addresses + network.view.addresses(beyond: indexes), for: driver)
           network.endReading(for: driver)
-        }
-      } catch  where error.code == EAGAIN {
-        // Another program is changing many addresses. Read them once it has finished.
-        if attempt == Self.quietAttempts {
-          journal.warn("\(error); addresses keep changing, and other network changes go unnoticed until they settle")
-        }
-        bound.eventLoop.scheduleTask(in: .milliseconds(100)) {
-          bound.value.network.reading = .none
-          bound.value.network.readTables(for: bound.value.driver, attempt: attempt + 1)
         }
       } catch {
         journal.warn("\(error); what changed meanwhile may have gone unnoticed")
@@ -231,9 +241,6 @@ final class HostNetwork {
       }
     }
   }
-
-  /// How many interrupted reads of the tables cause a warning. They take at least five seconds.
-  private static let quietAttempts = 50
 
   private func endReading(for driver: NodeDriver) {
     let isOutdated = reading == .outdated
@@ -252,9 +259,14 @@ final class HostNetwork {
   }
 
   func take(links: [Link], addresses: [InstalledAddress], for driver: NodeDriver) {
-    view.take(links: links, addresses: addresses)
+    view.take(links: links, addresses: [])
+    take(addresses: addresses, for: driver)
+  }
+
+  private func take(addresses: [InstalledAddress], for driver: NodeDriver) {
+    view.take(addresses: addresses)
+    reportInterfaces(to: driver)
     takeReach(addresses, for: driver)
-    linkChecks.review(view, for: driver)
     for interface in view.interfaces { driver.handle(.link(interface: interface, isUp: view.isUp(interface))) }
     report(view.bars, to: driver)
     for address in own.take(addresses, for: driver.settings.node.boundAddresses) {
@@ -284,7 +296,7 @@ final class HostNetwork {
     let wanted = driver.settings.node.boundAddresses
     let found = addresses.filter { wanted.contains($0.address) }
     reach.interfaces = Set(found.flatMap { view.names(of: $0.interfaceIndex) })
-    reach.answering = Set(found.filter(\.answers).map(\.interface))
+    reach.answering = Set(found.filter(\.answers).compactMap { view.links[$0.interfaceIndex]?.name })
     reportReach(to: driver)
   }
 

@@ -16,8 +16,6 @@ final class VIPPinger: HostService {
   private let journal: JournalService
   /// The interfaces that use ARP or neighbour discovery, under each of their names.
   private(set) var ports: [String: PingExchange.Port] = [:]
-  /// Nonzero if the interfaces changed while they were being read; nil while they are not being read.
-  private var changes: Int?
   /// The state of the pings. It outlives the socket, so that the peers' MAC addresses are remembered.
   private var exchange = PingExchange(peers: [:])
   private var survey = EchoSurvey()
@@ -50,60 +48,26 @@ final class VIPPinger: HostService {
   func start(on host: OpenedHost, for driver: NodeDriver) {
     (exchange, targets) = (Self.exchange(driver.settings), SurveyTargets(driver.settings))
     routers.start(driver.settings, on: driver.eventLoop)
-    take(Self.ports(host.links, host.addresses), down: Self.down(host.links), driver.settings)
   }
 
-  private func take(_ new: [String: PingExchange.Port], down: Set<String>, _ settings: ClusterSettings) {
+  func interfacesChanged(_ interfaces: OwnInterfaces, for driver: NodeDriver) {
+    let new: [String: PingExchange.Port] = Self.ports(of: interfaces)
+    let down = Set<String>(interfaces.links.values.filter { !$0.isUp }.flatMap(\.names))
     guard new != ports || down != self.down else { return }
     (ports, self.down) = (new, down)
     survey.hurry()
-    reviewSources(settings)
+    reviewSources(driver.settings)
   }
 
   private func reviewSources(_ settings: ClusterSettings) {
     for warning in sources.review(settings, ports: ports, down: down) { journal.warn(warning) }
   }
 
-  private static func down(_ links: [Link]) -> Set<String> { Set(links.filter { !$0.isUp }.flatMap(\.names)) }
-
-  /// Reads the interfaces anew, on the kernel's thread, if these events may have changed them.
-  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
-    let matters: Bool = events.contains { event in
-      switch event {
-      case .addressAdded(let address), .addressRemoved(let address): !address.isOurs
-      case .link(let link): link.mark == nil
-      case .linkRemoved, .overflow: true
-      case .routingRemoved: false
-      }
-    }
-    if matters { readPorts(for: driver) }
-  }
-
-  private func readPorts(for driver: NodeDriver) {
-    guard changes == nil else { return changes = 1 }
-    changes = 0
-    let bound = NIOLoopBound((pinger: self, driver: driver), eventLoop: driver.eventLoop)
-    kernel.perform { [kernel] in
-      let links: [Link]? = try? kernel.links()
-      let ports: [String: PingExchange.Port]? = links.flatMap { try? Self.ports($0, kernel.addresses()) }
-      let down: Set<String> = Self.down(links ?? [])
-      if let ports { bound.execute { (pinger, driver) in pinger.take(ports, down: down, driver.settings) } }
-      // The interfaces are reread at most every 100 ms, however often they change.
-      bound.eventLoop.scheduleTask(in: .milliseconds(100)) {
-        let (pinger, driver) = bound.value
-        let isOutdated: Bool = pinger.changes != 0 || ports == nil
-        pinger.changes = nil
-        if isOutdated { pinger.readPorts(for: driver) }
-      }
-    }
-  }
-
-  private static func ports(_ links: [Link], _ addresses: [InstalledAddress]) -> [String: PingExchange.Port] {
-    let own: [Int32: [InstalledAddress]] = Dictionary(grouping: addresses.filter { !$0.isOurs }, by: \.interfaceIndex)
+  private static func ports(of interfaces: OwnInterfaces) -> [String: PingExchange.Port] {
     var ports: [String: PingExchange.Port] = [:]
-    for link in links where link.hasNeighbours {
+    for link in interfaces.links.values where link.hasNeighbours {
       guard let hardwareAddress = link.hardwareAddress else { continue }
-      let addresses: [IPAddress] = own[link.index]?.map(\.address) ?? []
+      let addresses: [IPAddress] = interfaces.addresses[link.index] ?? []
       for name in link.names {
         ports[name] = PingExchange.Port(index: link.index, hardwareAddress: hardwareAddress, addresses: addresses)
       }

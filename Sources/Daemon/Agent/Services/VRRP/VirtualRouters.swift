@@ -62,9 +62,9 @@ final class VirtualRouters: HostService {
   private var toldFaults: [WireID: String] = [:]
   private var retry: Scheduled<Void>?
   private var routers: [WireID: Router] = [:]
-  /// The VIPs of all groups. `indices` has the VRRP groups' interface indices, with 0 for a missing interface.
-  private var virtual: Set<IPAddress> = []
-  private var indices: [String: UInt32] = [:]
+  private var interfaces = OwnInterfaces()
+  /// The same links under each of their names.
+  private var named: [String: LinuxNetwork.Link] = [:]
   private var driver: NIOLoopBound<NodeDriver>?
 
   init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
@@ -73,19 +73,20 @@ final class VirtualRouters: HostService {
     snapshot.routerWarnings = routers.mapValues { $0.warnings.current(at: BootClock.now) }
   }
 
-  func start(on host: OpenedHost, for driver: NodeDriver) {
-    self.driver = driver.bound
+  func start(on host: OpenedHost, for driver: NodeDriver) { self.driver = driver.bound }
+
+  func interfacesChanged(_ interfaces: OwnInterfaces, for driver: NodeDriver) {
+    (self.interfaces, named) = (interfaces, [:])
+    for link in interfaces.links.values {
+      for name in link.names { named[name] = link }
+    }
     configure(driver.settings)
   }
 
   /// Updates the routers and their sockets after a change of the configuration, interfaces or addresses.
   func configure(_ settings: ClusterSettings) {
     guard !routers.isEmpty || settings.groups.contains(where: { $0.vrrp != nil }) else { return }
-    virtual = Set(settings.groups.flatMap(\.virtualAddresses).map(\.address))
-    let own = InterfaceAddress.all().filter { !virtual.contains($0.address) }
-    let names = Set<String>(settings.groups.filter { $0.vrrp != nil }.flatMap(\.watchedInterfaces))
-    indices = Dictionary(uniqueKeysWithValues: names.map { ($0, if_nametoindex($0)) })
-    let interfaces = (try? LinuxNetwork.Link.all()) ?? []
+    let virtual = Set<IPAddress>(settings.groups.flatMap(\.virtualAddresses).map(\.address))
     // A removed group's router is kept until `didConfigure`, since it may still have to send its priority 0.
     for group in settings.groups {
       let id = WireID(name: group.name)
@@ -93,7 +94,7 @@ final class VirtualRouters: HostService {
         routers[id] = nil
         continue
       }
-      let place = place(of: group, router, settings, own, interfaces)
+      let place = place(of: group, router, settings, except: virtual)
       if routers[id]?.settings != router || routers[id]?.place != place {
         routers[id] = Router(settings: router, place: place)
       }
@@ -180,43 +181,25 @@ final class VirtualRouters: HostService {
     settleLinks()
   }
 
-  /// Reconfigures the routers when an interface or a host address changes. VIP events are ignored, as that is slow.
-  func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {
-    if !routers.isEmpty, events.contains(where: mayMovePlace) { configure(driver.settings) }
-  }
-
-  private func mayMovePlace(_ event: NetworkEvent) -> Bool {
-    switch event {
-    case .addressAdded(let installed), .addressRemoved(let installed): !virtual.contains(installed.address)
-    case .link(let link): link.names.contains { indices[$0] != nil }
-    case .linkRemoved(let name): indices[name] != nil
-    case .overflow: true
-    case .routingRemoved: false
-    }
-  }
-
   /// Returns the interface and source address for a group's advertisements. A port receives nothing itself, so its
   /// bridge or bond is used instead.
   private func place(
     of group: GroupSettings,
     _ router: RouterSettings,
     _ settings: ClusterSettings,
-    _ here: [InterfaceAddress],
-    _ interfaces: [LinuxNetwork.Link]
+    except virtual: Set<IPAddress>
   ) -> RouterSocket.Binding? {
     guard let family = group.virtualAddresses.first?.address.family, let interface = group.vrrpInterface else {
       return nil
     }
-    let port = interfaces.first { $0.names.contains(interface) }
-    let master = interfaces.first { $0.index == port?.master }
-    let candidates = [master?.name, interface].flatMap { name in
-      here.filter { $0.interface == name && $0.address.family == family }.map(\.address)
-    }
-    let own = router.source(among: candidates, preferred: settings.node.boundAddresses)
-    guard let own, let index = indices[interface], index != 0 else { return nil }
+    guard let port = named[interface] else { return nil }
+    let master: LinuxNetwork.Link? = port.master.flatMap { interfaces.links[$0] }
+    let present: [IPAddress] = [master, port].flatMap { link in link.flatMap { interfaces.addresses[$0.index] } ?? [] }
+    let candidates: [IPAddress] = present.filter { $0.family == family && !virtual.contains($0) }
+    guard let own = router.source(among: candidates, preferred: settings.node.boundAddresses) else { return nil }
     return RouterSocket.Binding(
       interface: master?.name ?? interface,
-      index: master?.index ?? Int32(index),
+      index: (master ?? port).index,
       own: own,
       isUnicast: !router.peers.isEmpty,
       group: router.multicastGroup ?? Advertisement.group(of: family)
@@ -307,8 +290,8 @@ final class VirtualRouters: HostService {
     // Switches have to learn the other virtual MAC addresses as well, should a second master have drawn them away.
     for interface in router.virtualInterfaces
     where interface != origin && advertisement.priority != Advertisement.stopping {
-      guard let index = indices[interface.parent] else { continue }
-      _ = kernel.transmit(VirtualMACFrame.beacon(from: interface.hardwareAddress), on: Int32(index))
+      guard let index = named[interface.parent]?.index else { continue }
+      _ = kernel.transmit(VirtualMACFrame.beacon(from: interface.hardwareAddress), on: index)
     }
     let now: Instant = BootClock.now
     guard let failure else {

@@ -13,6 +13,8 @@ protocol HostService: AnyObject {
   /// Called with a new configuration after the node has applied it.
   func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver)
   func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver)
+  /// Called before the node starts, and after each change. Asking the kernel instead could block the loop.
+  func interfacesChanged(_ interfaces: OwnInterfaces, for driver: NodeDriver)
   func report(to snapshot: inout Snapshot)
 }
 
@@ -21,5 +23,6 @@ extension HostService {
   func configure(_ settings: ClusterSettings) {}
   func didConfigure(_ settings: ClusterSettings, for driver: NodeDriver) {}
   func networkChanged(_ events: [NetworkEvent], for driver: NodeDriver) {}
+  func interfacesChanged(_ interfaces: OwnInterfaces, for driver: NodeDriver) {}
   func report(to snapshot: inout Snapshot) {}
 }

@@ -2,7 +2,7 @@
 
 import LinuxNetwork
 
-/// The host's links and addresses at startup, and the watch that reports later changes.
+/// The links in the settings' scope and their addresses at startup, and the watch that reports later changes.
 struct OpenedHost: Sendable {
   let guardian: GuardianLink
   let kernel: Kernel

@@ -5,14 +5,15 @@ import Election
 import LinuxNetwork
 import Settings
 
-/// This host as its kernel reports it. Pure.
+/// This host as its kernel reports it, limited to the interfaces in the settings' `networkScope`. Pure.
 struct HostView: Sendable {
   /// The configured addresses that Baton has put here.
   private(set) var present: Set<VirtualAddress> = []
   /// Addresses whose removal the kernel has not yet acknowledged.
   private var leaving: Set<VirtualAddress> = []
-  /// All addresses on the host that Baton did not add. They are tracked because a reload may make one a VIP.
-  private var foreign: [AddressKey: InstalledAddress] = [:]
+  /// The addresses that Baton did not add, each with its position in the kernel's order.
+  private var foreign: [AddressKey: (address: InstalledAddress, position: Int)] = [:]
+  private var additions: Int = 0
   /// The configured VIPs that are on this host although Baton did not add them.
   private var own: [VirtualAddress: Set<AddressKey>] = [:]
   /// The interfaces by index.
@@ -46,22 +47,32 @@ struct HostView: Sendable {
     }
     onLink = Dictionary(grouping: tracked, by: \.interface)
     own = [:]
-    for address in foreign.values { add(address) }
+    for entry in foreign.values { add(entry.address) }
   }
 
   mutating func take(links: [Link], addresses: [InstalledAddress]) {
     self.links = Dictionary(links)
+    take(addresses: addresses)
+  }
+
+  mutating func take(addresses: [InstalledAddress]) {
     (present, foreign, own) = (Set(minimumCapacity: min(addresses.count, configured.count)), [:], [:])
-    for address in addresses { add(address) }
+    for address in addresses { add(address, isFirst: false) }
   }
 
   mutating func take(_ link: Link) { links[link.index] = link }
 
   mutating func forgetLink(_ name: String) { links.remove(named: name) }
 
-  /// Records an address that the kernel reports on this host.
-  mutating func add(_ installed: InstalledAddress) {
-    if !installed.isOurs { foreign[AddressKey(installed)] = installed }
+  /// Records a new or changed address. The kernel puts a new IPv6 address first, and a new IPv4 address last.
+  mutating func add(_ installed: InstalledAddress) { add(installed, isFirst: installed.address.family == .v6) }
+
+  private mutating func add(_ installed: InstalledAddress, isFirst: Bool) {
+    if !installed.isOurs {
+      additions += 1
+      let position: Int = foreign[AddressKey(installed)]?.position ?? (isFirst ? -additions : additions)
+      foreign[AddressKey(installed)] = (installed, position)
+    }
     guard let address = configured(installed) else { return }
     if installed.isOurs {
       present.insert(address)
@@ -99,7 +110,20 @@ struct HostView: Sendable {
 
   var missingInterfaces: Set<String> { interfaces.subtracting(links.values.lazy.flatMap(\.names)) }
 
-  var foreignAddresses: [InstalledAddress] { Array(foreign.values) }
+  var foreignAddresses: [InstalledAddress] { foreign.values.sorted { $0.position < $1.position }.map { $0.address } }
+
+  /// The foreign addresses of the interfaces that a reading of these indexes has not covered.
+  func addresses(beyond indexes: Set<Int32>) -> [InstalledAddress] {
+    foreignAddresses.filter { !indexes.contains($0.interfaceIndex) && links[$0.interfaceIndex] != nil }
+  }
+
+  var ownInterfaces: OwnInterfaces {
+    let addresses: [Int32: [InstalledAddress]] = Dictionary(grouping: foreignAddresses, by: \.interfaceIndex)
+    return OwnInterfaces(
+      links: links.filter { $0.value.mark == nil },
+      addresses: addresses.mapValues { (list: [InstalledAddress]) in list.map(\.address) }
+    )
+  }
 
   func names(of index: Int32) -> [String] { links[index]?.names ?? [] }
 
@@ -134,9 +158,19 @@ struct HostView: Sendable {
   }
 }
 
+/// The interfaces and addresses that Baton did not make, by interface index.
+struct OwnInterfaces: Equatable, Sendable {
+  var links: [Int32: Link] = [:]
+  /// In the kernel's order.
+  var addresses: [Int32: [IPAddress]] = [:]
+}
+
 /// Interfaces by index, which stays the same when a name changes.
 extension [Int32: Link] {
   init(_ links: [Link]) { self.init(links.map { ($0.index, $0) }, uniquingKeysWith: { first, _ in first }) }
 
-  mutating func remove(named name: String) { self = filter { $0.value.name != name } }
+  mutating func remove(named name: String) {
+    let indexes: [Int32] = values.compactMap { $0.name == name ? $0.index : nil }
+    for index in indexes { self[index] = nil }
+  }
 }

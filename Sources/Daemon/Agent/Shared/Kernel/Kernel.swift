@@ -360,7 +360,10 @@ final class Kernel: Sendable {
     table.removeIdleInterfaces()
   }
 
-  func links() throws(SystemError) -> [Link] { try table.links() }
+  /// The addresses on the interfaces with these indexes, and Baton's on any.
+  func addresses(on indexes: Set<Int32>) throws(SystemError) -> [InstalledAddress] {
+    try table.addresses { $0.isOurs || indexes.contains($0.interfaceIndex) }
+  }
 
   func addresses(where isWanted: (InstalledAddress) -> Bool = { _ in true }) throws(SystemError) -> [InstalledAddress] {
     try table.addresses(where: isWanted)
