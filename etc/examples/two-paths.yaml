@@ -5,7 +5,7 @@ cluster: edge
 key-file: /etc/baton/key
 
 heartbeat: { interval: 50ms }
-realtime: true                    # SCHED_FIFO and locked memory: the agent stays in time on a busy host
+realtime: true                    # SCHED_FIFO: the agent stays in time on a busy host
 
 nodes:
   #                    service LAN   cable from host to host

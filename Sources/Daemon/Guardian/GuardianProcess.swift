@@ -56,8 +56,6 @@ package final class GuardianProcess {
   private var crashReport: CrashReport?
   private var refusals: Set<MessageRefusal> = []
   private var exitStatus: Int32?
-  /// Whether a plan was taken since the last sleep.
-  private var isSettled = false
 
   private init(_ context: GuardianContext, _ watch: Watch) {
     self.context = context
@@ -108,11 +106,6 @@ package final class GuardianProcess {
       if watch.isPausing { context.keepAlive() }
       // Each beat of the agent wakes this loop, which is often enough.
       if Orphans.areOurs { Orphans.collect(except: agent?.pid) }
-      if isSettled {
-        // What it took to get here is done.
-        Memory.releaseProgramText()
-        isSettled = false
-      }
       mayHaveSignals = sleep()
     }
   }
@@ -176,9 +169,7 @@ package final class GuardianProcess {
     if plan.isRealtime {
       // Where it is refused, the agent has said so already.
       _ = Realtime.raiseThread()
-      _ = Realtime.lockMemory()
     }
-    isSettled = !plan.isRealtime
     do throws(SystemError) {
       // Not before: an agent that has sent its plan has the runtime directory to itself.
       try pidFile.write()

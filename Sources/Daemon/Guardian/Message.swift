@@ -22,7 +22,7 @@ package struct CleanupPlan: Hashable, Sendable {
   package var gate: String?
   /// How long after its last beat a silent agent is killed and started anew.
   package var timeout: Duration
-  /// Whether the agent runs with real-time scheduling and locked memory, so that its guardian should as well.
+  /// Whether the agent runs with real-time scheduling, so that its guardian should as well.
   package var isRealtime: Bool
 
   package init(addresses: [VirtualAddress], gate: String?, timeout: Duration, isRealtime: Bool) {

@@ -113,12 +113,6 @@ package final class HelperProcess: Sendable {
       end
     )
     if let lifeline { helper.follow(lifeline) }
-    // Without the thread, the pages only stay mapped.
-    _ = SideThread.start {
-      sleep(1)
-      // Startup code is no longer needed, and requests page in the code that they use.
-      Memory.releaseProgramText()
-    }
     helper.serveAll(on: listener, alive: alive)
   }
 

@@ -16,7 +16,6 @@ package enum Keeper {
   /// - Returns: Only in a helper, the function with which it gives a sign of life.
   package static func run(lifeline: Int32) -> @Sendable () -> Void {
     set_thread_name("baton-keeper")
-    Memory.releaseProgramText()
     let signs: Int32 = eventfd(0, O_CLOEXEC | O_NONBLOCK)
     var backoff: Backoff = .brief
     while true {

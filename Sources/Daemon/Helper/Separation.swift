@@ -42,7 +42,7 @@ package enum Separation {
   /// The files that batond creates there and reopens. An earlier run as root may have left them.
   private static let ownedFiles = ["batond.pid", "control.lock", "state.json", "journal", "flights"]
 
-  /// Switches user, keeping by default the capabilities for network changes, raw frames and real-time work.
+  /// Switches user, keeping by default the capabilities for network changes, raw frames, locked memory and real-time work.
   ///
   /// - Parameter directories: The directories that the user will own. Missing ones are created.
   package static func become(

@@ -42,11 +42,6 @@ package final class SpeakerProcess {
   /// Is the speaker until the agent is gone. The process has given up its rights before.
   package static func run(stream: Int32, timer: Int32) {
     set_thread_name(name)
-    // Without the thread, the pages only stay mapped.
-    _ = SideThread.start {
-      sleep(1)
-      Memory.releaseProgramText()
-    }
     SpeakerProcess(agent: MessageStream(owning: stream), lease: LeaseTimer(owning: timer)).run()
   }
 

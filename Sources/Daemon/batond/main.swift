@@ -30,6 +30,7 @@ func vote(_ options: AgentOptions, _ given: [String]) throws -> Int32 {
     HelperLink.use(socket: socket)
   } else if geteuid() == 0, let user = options.user {
     _ = try startHelper(given)
+    Memory.raiseLimit()
     try Separation.become(user, owning: [options.runtimeDirectory, options.stateDirectory], keeping: [])
     hide_memory()
   }
@@ -118,6 +119,7 @@ func begin(
     try Daemon.run(options, guardian: guardian)
     return 0
   }
+  Memory.lock()
   let services = ServiceManager()
   // The agent feeds the watchdog, whatever its process id (sd_watchdog_enabled(3)).
   unsetenv("WATCHDOG_PID")

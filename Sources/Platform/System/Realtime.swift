@@ -1,10 +1,10 @@
-// Being in time on a busy host: the two threads on the heartbeat path run before all ordinary ones, and the process's
-// memory stays where it is. Both need a privilege; without it the agent works, and says so.
+// Being in time on a busy host: the two threads on the heartbeat path run before all ordinary ones. That needs a
+// privilege; without it the agent works, and says so.
 
 import CLinux
 import Glibc
 
-/// Real-time scheduling and locked memory.
+/// Real-time scheduling.
 package enum Realtime {
   /// The priority among SCHED_FIFO threads, 1 to 99: above ordinary services, below the kernel's own at 50 and more.
   package static let priority: Int32 = 40
@@ -43,16 +43,5 @@ package enum Realtime {
     let microseconds = rlim_t(longestRun.components.seconds * 1_000_000)
     var limit = rlimit(rlim_cur: microseconds, rlim_max: microseconds)
     setrlimit(Int32(__RLIMIT_RTTIME.rawValue), &limit)
-  }
-
-  /// Keeps memory from being paged out, page by page as it is first used (mlock2(2), MCL_ONFAULT): locking all that is
-  /// mapped would triple the resident size.
-  ///
-  /// - Returns: The cause when it was refused.
-  package static func lockMemory() -> String? {
-    guard mlockall(Int32(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT)) == 0 else {
-      return "lock memory: \(Errno.current); raise LimitMEMLOCK or grant CAP_IPC_LOCK"
-    }
-    return nil
   }
 }

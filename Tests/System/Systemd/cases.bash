@@ -16,6 +16,7 @@ try_all() {
   try "start with a wrong configuration" refuses_start
   try "journal has levels and fields" logs
   try "hook, check, real-time and group baton" runs_programs
+  try "locked memory" locks_memory
   try "status over HTTP" serves_http
   limit=$by_silence try "virtual MAC address" moves_mac_address
   # A backup waits for 0.6 s when the master says that it stops, and for 2.6 s at least when it falls silent.
@@ -125,6 +126,8 @@ YAML
   process=$(lab_on beta systemctl show --property MainPID --value baton-witness)
   lab_on beta grep -q '^CapEff:[[:space:]]*0*$' "/proc/$process/status"
   [ "$(lab_on beta stat -c %U "/proc/$process")" != root ]
+  [ "$(lab_on beta systemctl show --property LimitMEMLOCK --value baton-witness)" = infinity ]
+  if may_lift_limits beta; then keeps_code beta "$process"; fi
   lab_on beta kill -KILL "$process"
   within 5 lab_on beta baton status --runtime-directory /run/baton-witness/other
   lab_on beta systemctl stop baton-witness

@@ -24,8 +24,8 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
-          # Addresses and nf_tables; ARP and resets; two with which the prober gives up root; and one to replace it when it hangs.
-          add: [NET_ADMIN, NET_RAW, SETUID, SETGID, KILL]
+          # Addresses and nf_tables; ARP and resets; locked memory; two with which the prober gives up root; and one to replace it when it hangs.
+          add: [NET_ADMIN, NET_RAW, IPC_LOCK, SETUID, SETGID, KILL]
       volumeMounts:
         - { name: configuration, mountPath: /etc/baton, readOnly: true }
         - { name: ca, mountPath: /etc/kubernetes/pki/ca.crt, readOnly: true }

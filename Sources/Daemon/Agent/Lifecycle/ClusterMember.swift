@@ -165,9 +165,6 @@ final class ClusterMember {
     }
   }
 
-  /// Whether the heartbeat loop got real-time scheduling.
-  var isRealtime: Bool { host?.isRealtime ?? false }
-
   /// The path of the running configuration's file.
   var path: String { loaded.path }
   var fingerprint: String { loaded.configuration.fingerprint }

@@ -49,6 +49,7 @@ package final class Daemon {
     let logger = Logger(label: "batond") { _ in StandardErrorLog() }
     FileLimit.raise()
     let signals = Signals.block()
+    Memory.lock()
     let manager = ServiceManager()
     let startup = Startup(
       path: options.configuration,
@@ -110,10 +111,6 @@ package final class Daemon {
     // The guardian may have been replaced since the service manager started it.
     if let guardian = process.guardian { process.manager.mainProcess(guardian.pid) }
     reportReady()
-    // Code pages used only for startup are released after a second, once the first heartbeats and probes have run.
-    if !members.contains(where: \.isRealtime) {
-      process.threads.control.scheduleTask(in: .seconds(1)) { Memory.releaseProgramText() }
-    }
   }
 
   private func reportReady() {

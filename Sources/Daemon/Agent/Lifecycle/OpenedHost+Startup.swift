@@ -45,10 +45,11 @@ extension OpenedHost {
     }
   }
 
-  /// Gives the heartbeat loop real-time priority and locks the process's memory. Returns whether both were permitted.
+  /// Gives the heartbeat loop real-time priority. Returns whether that was permitted, and memory is locked.
   private static func raise(_ loop: any EventLoop, _ logger: Logger) -> Bool {
     let refusals = [
-      (try? loop.submit { Realtime.raiseThread() }.wait()) ?? nil, Realtime.lockMemory(),
+      (try? loop.submit { Realtime.raiseThread() }.wait()) ?? nil,
+      Memory.problem.map { "lock memory: \($0); raise LimitMEMLOCK or grant CAP_IPC_LOCK" },
     ].compactMap { $0 }
     for refusal in refusals { logger.warning("real-time scheduling is configured but not permitted: \(refusal)") }
     return refusals.isEmpty

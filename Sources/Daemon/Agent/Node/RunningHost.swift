@@ -67,8 +67,6 @@ struct RunningHost {
     node.execute { [probes] in $0.connect(probes) }
   }
 
-  var isRealtime: Bool { host.isRealtime }
-
   /// Tells the guardian of new addresses, and the node of their interfaces. Both must precede adding them.
   func prepare(for settings: ClusterSettings) {
     host.guardian.setPlan(Self.plan(settings, host, isGated: isGated))

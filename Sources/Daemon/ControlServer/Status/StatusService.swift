@@ -124,6 +124,7 @@ package final class StatusService: Sendable {
     report.safetyProblem = SafetyAdvice(snapshot.settings).map { "\($0.problem); \($0.remedy)" }
     (report.proberProblem, report.helperProblem) = (problems.value.prober, problems.value.helper)
     report.journal = journal.health
+    report.memoryProblem = Memory.problem
     report.stateProblem = journal.writer.stateProblem
     (report.configurationFile, report.unappliedFile) = (files.value.loaded, files.value.unapplied)
     return report.addingStopVerdict { (name: String, successor: GroupNodeReport) -> Bool in

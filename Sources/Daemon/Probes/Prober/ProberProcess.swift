@@ -47,8 +47,6 @@ package enum ProberProcess {
       }
       .takingOwnershipOfDescriptor(inputOutput: stream)
       .whenFailure { isOver.fail($0) }
-    // After a second the first attempts have run, so the code pages that only startup needed can be released.
-    loop.scheduleTask(in: .seconds(1)) { Memory.releaseProgramText() }
     try isOver.futureResult.wait()
   }
 
@@ -67,6 +65,9 @@ package enum ProberProcess {
   /// program or become root.
   package static func giveUpRights() throws(SystemError) {
     hide_memory()
+    Memory.raiseLimit()
+    // This comes last, since how much may be locked depends on the rights that remain.
+    defer { Memory.lockUsedPages() }
     if geteuid() == 0 {
       let users = try? UserDatabase(path: UserDatabase.systemPath)
       let user = users?.user(name) ?? users?.user("nobody")

@@ -91,10 +91,12 @@ static inline int copy_process_descriptor(int process, int number) {
 /// The calling thread's number, gettid(2).
 static inline pid_t thread_number(void) { return (pid_t)syscall(SYS_gettid); }
 
-// The program's own code, as the linker laid it out (end(3)).
-extern const char __executable_start[], etext[];
-static inline const void *program_text_start(void) { return __executable_start; }
-static inline size_t program_text_size(void) { return (size_t)(etext - __executable_start); }
+/// Raises RLIMIT_MEMLOCK as far as permitted.
+void raise_lock_limit(void);
+/// Locks each page once it is used; populating all mappings would fill every thread's stack. Returns 0 or an errno.
+int lock_used_pages(void);
+/// Reads all of the executable and locks it, after `lock_used_pages`. Returns 0 or an errno.
+int lock_program(void);
 
 /// Names the calling thread, and with the main thread the process, prctl(2), PR_SET_NAME: at most 15 bytes. The call
 /// itself is variadic, which the importer refuses.

@@ -51,6 +51,8 @@ package struct StatusReport: Codable, Hashable, Sendable {
   /// Why no prober works, and why the helper does not; nil while they do.
   @Nullable package var proberProblem: String? = nil
   @Nullable package var helperProblem: String? = nil
+  /// Why the agent could not lock its memory; nil if it could.
+  @Nullable package var memoryProblem: String? = nil
   package var timeout: TimeoutReport
 
   package init(

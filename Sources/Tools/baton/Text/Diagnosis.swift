@@ -53,6 +53,10 @@ struct Diagnosis {
       case .bad: add(.bad, finding.line)
       }
     }
+    if let cause = status.memoryProblem {
+      let text: String = "memory is not locked, so a failover may wait for the disk: \(cause)"
+      add(.notice, text, "grant batond CAP_IPC_LOCK, or set LimitMEMLOCK=infinity")
+    }
     for session in status.bgp?.sessions ?? [] where session.isUp {
       add(.good, "BGP session with \(session.title) is established, \(session.announcedText) announced")
     }

@@ -26,8 +26,7 @@ final class NetworkWatch: Sendable {
   func start(_ journal: JournalService, report: @escaping Report) {
     SideThread.insist { [self] in
       while true {
-        var poll = pollfd(fd: monitor.withLock { $0.descriptor }, events: Int16(POLLIN), revents: 0)
-        _ = Glibc.poll(&poll, 1, -1)
+        waitForEvent(on: monitor.withLock { $0.descriptor })
         var failure: SystemError? = pass(to: report) { monitor throws(SystemError) in try monitor.readEvents() }
         while let error = failure {
           journal.warn("\(error)")
