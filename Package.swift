@@ -157,8 +157,9 @@ let package = Package(
     daemon.library(
       "Journal",
       [
-        "Balancing", "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Guardian", "Health",
-        "Heartbeats", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings", "System", logging, nioCore,
+        "Balancing", "Base", "BGP", "CLinux", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Guardian",
+        "Health", "Heartbeats", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings", "System", logging,
+        nioCore,
         nioPosix,
       ]
     ),

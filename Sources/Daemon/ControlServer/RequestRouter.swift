@@ -56,7 +56,10 @@ package final class RequestRouter: ControlHandler {
     switch request.command {
     case .status(let group, _): report(on: group, reply) { reply(.status($0)) }
     case .events(let since, let limit, _, let filter):
-      journal.find(limit, after: since, matching: filter) { reply(.events($0)) }
+      guard filter.reachesBack, since == nil else {
+        return journal.find(limit, after: since, matching: filter) { reply(.events($0)) }
+      }
+      journal.unlessDiskHangs(reply) { reply in journal.find(limit, matching: filter) { reply(.events($0)) } }
     case .why(let group): report(on: group, reply) { [self] in reply(.why(explanation($0))) }
     case .stats: count(reply)
     case .checkVIPs(let group, let pings): checkVIPs(of: group, pings: pings, reply)
@@ -86,12 +89,7 @@ package final class RequestRouter: ControlHandler {
       }
     case .drain(let request):
       look(at: request.group, reply) { [self] report, refusals in
-        balancing.drainServer(request, report, refusals: refusals) { [self] answer in
-          // A power failure right after the command must not lose the drain.
-          eventLoop.execute { [journal, eventLoop] in
-            journal.writer.confirmState(within: Self.diskTimeout, on: eventLoop).whenSuccess { _ in reply(answer) }
-          }
-        }
+        balancing.drainServer(request, report, refusals: refusals) { [self] in note(whetherKept: $0, reply) }
       }
     case .maintenance(let on, let seconds):
       ask(reply) { node in
@@ -176,14 +174,20 @@ package final class RequestRouter: ControlHandler {
     }
   }
 
-  /// Adds to a maintenance response whether the change was persisted. Waits for the disk, with a timeout.
+  /// Adds to the response to `maintenance` or `drain` whether the change was saved. Waits for the disk, with a timeout.
   private func note(whetherKept answer: Response, _ reply: @escaping @Sendable (Response) -> Void) {
-    guard case .maintenance(let outcome) = answer else { return reply(answer) }
+    if case .failure = answer { return reply(answer) }
     eventLoop.execute { [journal, eventLoop] in
       journal.writer.confirmState(within: Self.diskTimeout, on: eventLoop).whenSuccess { problem in
-        var outcome = outcome
-        outcome.stateProblem = problem
-        reply(.maintenance(outcome))
+        switch answer {
+        case .maintenance(var outcome):
+          outcome.stateProblem = problem
+          reply(.maintenance(outcome))
+        case .drain(var report):
+          report.stateProblem = problem
+          reply(.drain(report))
+        default: reply(answer)
+        }
       }
     }
   }
@@ -197,9 +201,11 @@ package final class RequestRouter: ControlHandler {
         return reply(.failure(.unknownGroup(unknown, known: known)))
       }
       node?.noteDrill(for: mark.map { .seconds($0.seconds) })
-      journal.note(.drill(mark)) { record in
-        guard let problem = journal.health.problem else { return reply(.events(record.map { [$0] } ?? [])) }
-        reply(.failure(Failure(.internal, problem, hint: "check that the state directory is writable")))
+      journal.unlessDiskHangs(reply) { reply in
+        journal.note(.drill(mark)) { record in
+          guard let problem = journal.health.problem else { return reply(.events(record.map { [$0] } ?? [])) }
+          reply(.failure(Failure(.internal, problem, hint: "check that the state directory is writable")))
+        }
       }
     }
   }

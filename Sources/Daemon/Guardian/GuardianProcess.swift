@@ -1,7 +1,7 @@
 // The guardian: the process that people and service managers see, and that outlives its agent. It sleeps until the
 // agent beats, dies, or does neither in time, and then does what its watch decides.
 //
-// One thread, no event loop, nothing allocated in advance but one buffer: what is small and does little stays alive.
+// It has no event loop and allocates only one buffer in advance: what is small and does little stays alive.
 
 import Base
 import CLinux
@@ -17,7 +17,7 @@ package struct GuardianContext {
   package var program: Program
   /// Where the pid file is.
   package var runtimeDirectory: String
-  /// Where it says what no agent can say.
+  /// Where it says what no agent can say. It must not block.
   package var logger: Logger
   /// Feeds the service manager's watchdog about once a second while no agent runs, and before each start.
   package var keepAlive: () -> Void
@@ -56,6 +56,8 @@ package final class GuardianProcess {
   private var crashReport: CrashReport?
   private var refusals: Set<MessageRefusal> = []
   private var exitStatus: Int32?
+  /// Whether an agent was replaced before it could be reaped.
+  private var hasLeftAgent: Bool = false
 
   private init(_ context: GuardianContext, _ watch: Watch) {
     self.context = context
@@ -105,7 +107,7 @@ package final class GuardianProcess {
       }
       if watch.isPausing { context.keepAlive() }
       // Each beat of the agent wakes this loop, which is often enough.
-      if Orphans.areOurs { Orphans.collect(except: agent?.pid) }
+      if Orphans.areOurs || hasLeftAgent { Orphans.collect(except: agent?.pid) }
       mayHaveSignals = sleep()
     }
   }
@@ -195,7 +197,11 @@ package final class GuardianProcess {
     case .kill:
       say(.error, "the agent (pid \(pid)) is still not responding; killing it")
       agent?.signal(SIGKILL)
-    case .collect: handle(.ended(agent?.collect() ?? .unknown))
+    case .collect:
+      // The exit status of an agent that has not started decides whether to try again, so it is worth the wait.
+      let end: End = agent?.collect(isPatient: lastBeat == nil) ?? .unknown
+      if end == .unknown { hasLeftAgent = true }
+      handle(.ended(end))
     case .restart(let end, let delay): recordDeath(end, delay)
     case .start: start()
     case .forward(.stop): agent?.signal(SIGTERM)
@@ -264,10 +270,5 @@ package final class GuardianProcess {
     }
   }
 
-  /// Drops the line if writing would block: a guardian must not wait for a reader.
-  private func say(_ level: Logger.Level, _ message: String) {
-    var poll = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
-    guard Glibc.poll(&poll, 1, 0) == 1, Int32(poll.revents) & POLLOUT != 0 else { return }
-    context.logger.log(level: level, "\(message)")
-  }
+  private func say(_ level: Logger.Level, _ message: String) { context.logger.log(level: level, "\(message)") }
 }

@@ -3,6 +3,7 @@
 
 import Glibc
 import Supervision
+import System
 
 /// An agent as its guardian knows it, or a guardian as its agent does.
 package struct PeerProcess: Hashable, Sendable {
@@ -30,15 +31,18 @@ package struct PeerProcess: Hashable, Sendable {
   }
 
   /// Waits for its end, which its end of the channel has announced; kills it when it takes longer than a second.
-  package func collect() -> End {
-    if let end = awaitEnd() { return end }
+  ///
+  /// - Parameter isPatient: Whether to wait that long even for a process of which only a thread on a slow disk is left.
+  package func collect(isPatient: Bool = false) -> End {
+    if let end = awaitEnd(isPatient) { return end }
     signal(SIGKILL)
-    return awaitEnd() ?? .unknown
+    return awaitEnd(isPatient) ?? .unknown
   }
 
-  private func awaitEnd() -> End? {
-    for _ in 0..<Self.timeout {
+  private func awaitEnd(_ isPatient: Bool) -> End? {
+    for milliseconds in 1...Self.timeout {
       if let end { return end }
+      if !isPatient, milliseconds.isMultiple(of: 100), RunningProcess.isStuckExiting(pid) { return .unknown }
       usleep(1_000)
     }
     return end

@@ -72,7 +72,9 @@ package enum Separation {
       throw SystemError(operation, cause: error)
     }
     defer { close(number) }
-    guard fchown(number, user.id, user.group) == 0 else { throw .last(operation) }
+    var status = stat()
+    let isGiven: Bool = fstat(number, &status) == 0 && status.st_uid == user.id && status.st_gid == user.group
+    guard isGiven || fchown(number, user.id, user.group) == 0 else { throw .last(operation) }
     for name in ownedFiles where faccessat(number, name, F_OK, 0) == 0 {
       do throws(SystemError) {
         try Directories.give(name, in: number, to: user.id, user.group)

@@ -1,28 +1,24 @@
-// Writes on a thread that may block. A disk can take seconds to sync and a log reader can stall, and neither may delay
-// a heartbeat or `baton status`.
+// Writes the log and the state file without blocking the caller. Each has its own thread, so that a log reader that stalls
+// does not delay the state file, nor a disk that hangs the log.
 
 import Base
 import Control
 import Logging
 import NIOCore
-import NIOPosix
 import Synchronization
+import System
 
-/// Writes log lines and the state file, in order, on one thread.
+/// Writes log lines and the state file. Any thread may use it.
 package final class DiskWriter: Sendable {
-  private let logger: Logger
+  let lines: LogQueue
   private let stateDirectory: String
-  private let thread: NIOThreadPool
-  private let waiting = Atomic<Int>(0)
-  private let dropped = Atomic<Int>(0)
+  private let thread: DiskThread
+  /// The newest state that no write has taken yet.
+  private let unsaved = Mutex<StateFile?>(nil)
   private let refusal = Mutex<String?>(nil)
 
-  /// The limit on queued log lines. Further lines are dropped and counted.
-  static let capacity = 4096
-
-  /// - Parameter thread: Must be running, and execute its work serially.
-  package init(logger: Logger, stateDirectory: String, on thread: NIOThreadPool = .single()) {
-    self.logger = logger
+  package init(log: LogQueue, stateDirectory: String, on thread: DiskThread) {
+    lines = log
     self.stateDirectory = stateDirectory
     self.thread = thread
   }
@@ -40,63 +36,54 @@ package final class DiskWriter: Sendable {
   }
 
   private func log(_ level: Logger.Level, _ message: String, _ metadata: Logger.Metadata, after delay: WriteDelay?) {
-    guard waiting.add(1, ordering: .relaxed).newValue <= Self.capacity else {
-      waiting.subtract(1, ordering: .relaxed)
-      dropped.add(1, ordering: .relaxed)
-      return
-    }
-    thread.submit { [self] _ in
+    lines.add { (logger: Logger) in
       delay?.wait()
-      let lost = dropped.exchange(0, ordering: .relaxed)
-      if lost > 0 { logger.warning("\(lost) log lines were dropped: the log reader is too slow") }
       logger.log(level: level, "\(message)", metadata: metadata)
-      waiting.subtract(1, ordering: .relaxed)
     }
   }
 
-  /// Writes the state file, and then reports whether that succeeded. A failure is logged only once until a write
-  /// succeeds again.
+  /// Writes the state file, and then reports whether that succeeded. Of the states that wait for a slow disk, only the
+  /// newest is written.
   package func save(_ state: StateFile, completion: @escaping @Sendable (Bool) -> Void = { _ in }) {
-    thread.submit { [self] _ in
-      var refusal: String?
-      do throws(StateFileError) {
-        try state.save(directory: stateDirectory)
-      } catch {
-        refusal = "\(error)"
-      }
-      let former = self.refusal.withLock { former in
-        defer { former = refusal }
-        return former
-      }
-      if let refusal, refusal != former {
-        logger.error(
-          "\(refusal); until it can be written, a restart loses terms and maintenance mode"
-        )
-      } else if refusal == nil, former != nil {
-        logger.notice("the state file can be written again")
-      }
-      completion(refusal == nil)
-    }
+    unsaved.withLock { $0 = state }
+    thread.write({ [self] () -> Bool in writeUnsaved() }, then: completion)
   }
 
-  /// The error of the last write of the state file; nil if it succeeded.
-  package var stateProblem: String? { refusal.withLock(\.self) }
+  /// Returns whether the file has the newest state. A failure is logged only once until a write succeeds again.
+  private func writeUnsaved() -> Bool {
+    guard let state: StateFile = unsaved.withLock({ $0.take() }) else { return refusal.withLock { $0 == nil } }
+    var problem: String?
+    do throws(StateFileError) {
+      try state.save(directory: stateDirectory)
+    } catch {
+      problem = "\(error)"
+    }
+    let former: String? = refusal.withLock { [problem] in exchange(&$0, with: problem) }
+    if let problem, problem != former {
+      log(.error, "\(problem); until it can be written, a restart loses terms and maintenance mode")
+    } else if problem == nil, former != nil {
+      log(.notice, "the state file can be written again")
+    }
+    return problem == nil
+  }
+
+  /// Why the state file is not up to date: a write hangs, or the last one has failed.
+  package var stateProblem: String? { thread.stall.map { problem($0) } ?? refusal.withLock(\.self) }
+
+  private func problem(_ cause: String) -> String { "write \(stateDirectory)/\(StateFile.name): \(cause)" }
 
   /// Waits for the writes so far, and says why the state file may lack them; nil if it has them.
   package func confirmState(within timeout: Duration, on eventLoop: any EventLoop) -> EventLoopFuture<String?> {
-    let problem = eventLoop.makePromise(of: String?.self)
-    flush { [self] in problem.succeed(stateProblem) }
-    eventLoop.scheduleTask(in: TimeAmount(timeout)) { [stateDirectory] in
-      let cause = "still waiting for the disk or the log reader after \(timeout.readable)"
-      problem.succeed("write \(stateDirectory)/\(StateFile.name): \(cause)")
+    let answer: EventLoopPromise<String?> = eventLoop.makePromise()
+    flush { [self] in answer.succeed(refusal.withLock(\.self)) }
+    eventLoop.scheduleTask(in: TimeAmount(timeout)) { [self] in
+      answer.succeed(problem("still waiting for the disk after \(timeout.readable)"))
     }
-    return problem.futureResult
+    return answer.futureResult
   }
 
-  /// Calls back on the writer's thread once all earlier writes have finished.
-  package func flush(_ completion: @escaping @Sendable () -> Void) {
-    thread.submit { _ in completion() }
-  }
+  /// Calls back on some thread once all earlier writes of the state file have finished.
+  func flush(_ completion: @escaping @Sendable () -> Void) { thread.flush(completion) }
 }
 
 extension Logger.Level {
@@ -108,14 +95,5 @@ extension Logger.Level {
     case .warning: self = .warning
     case .error: self = .error
     }
-  }
-}
-
-extension NIOThreadPool {
-  /// A single thread that executes work serially.
-  package static func single() -> NIOThreadPool {
-    let thread = NIOThreadPool(numberOfThreads: 1)
-    thread.start()
-    return thread
   }
 }

@@ -29,7 +29,7 @@ package final class JournalService: Sendable {
   package static let signOfLife: TimeAmount = .seconds(8)
 
   package let writer: DiskWriter
-  private let archive: Archive
+  let archive: Archive
   private let eventLoop: any EventLoop
   private let state: NIOLoopBoundBox<State>
 
@@ -48,12 +48,12 @@ package final class JournalService: Sendable {
     }
   }
 
-  /// Has everything on disk, and that the agent left in order.
+  /// Queues the mark that the agent left in order, and then calls `completion`.
   package func close(_ completion: @escaping @Sendable () -> Void) {
     eventLoop.execute { [self] in
       state.value.hasLeft = true
       archive.markAlive(hasLeft: true)
-      archive.flush(completion)
+      completion()
     }
   }
 
@@ -164,6 +164,26 @@ package final class JournalService: Sendable {
   }
 
   package var health: JournalReport { archive.health }
+
+  /// Runs a request that needs the journal's disk, and answers it with a failure as soon as that disk hangs.
+  ///
+  /// - Parameter work: Gets the function with which it answers, on any thread.
+  package func unlessDiskHangs(
+    _ reply: @escaping @Sendable (Response) -> Void,
+    _ work: (@escaping @Sendable (Response) -> Void) -> Void
+  ) {
+    if let stall = archive.stall { return reply(.failure(Failure(.internal, stall))) }
+    let answer: EventLoopPromise<Response> = eventLoop.makePromise()
+    let pause: TimeAmount = .milliseconds(250)
+    let watch: RepeatedTask = eventLoop.scheduleRepeatedTask(initialDelay: pause, delay: pause) { [archive] _ in
+      if let stall = archive.stall { answer.succeed(.failure(Failure(.internal, stall))) }
+    }
+    answer.futureResult.whenSuccess { (response: Response) in
+      watch.cancel()
+      reply(response)
+    }
+    work { answer.succeed($0) }
+  }
 
   /// What led to a group's present state.
   package func history(of group: String, limit: Int) -> [EventRecord] {

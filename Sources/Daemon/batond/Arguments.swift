@@ -97,7 +97,6 @@ enum Arguments {
   }
 
   static func complain(_ text: String) {
-    var line = text + "\n"
-    _ = line.withUTF8 { write(STDERR_FILENO, $0.baseAddress, $0.count) }
+    LogQueue.standardError.add { _ in _ = try? WholeFile.write("\(text)\n".utf8, to: STDERR_FILENO) }
   }
 }

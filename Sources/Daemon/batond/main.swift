@@ -84,7 +84,7 @@ func begin(
   let memory = role.map { _ in Program.given(1) } ?? memfd_create("baton-flight", UInt32(MFD_CLOEXEC))
   let name: String = CommandLine.arguments[0]
   var program = Program(name: name, arguments: given, memory: memory, lifeline: role == nil ? nil : Program.given(2))
-  let logger = Logger(label: "batond") { _ in StandardErrorLog() }
+  let logger: Logger = LogQueue.standardError.logger
   switch role?.role {
   case .helper:
     // No option, so that it survives a drop-in that replaces ExecStart=.

@@ -7,7 +7,8 @@ package enum Directories {
   ///
   /// - Parameter mode: The permissions of a new directory.
   package static func make(_ path: String, mode: mode_t) throws(SystemError) {
-    guard mkdir(path, mode) == 0 || errno == EEXIST else { throw .last("make \(path)") }
+    // On a frozen file system, mkdir(2) waits even if the directory exists.
+    guard access(path, F_OK) == 0 || mkdir(path, mode) == 0 || errno == EEXIST else { throw .last("make \(path)") }
   }
 
   /// Gives a file or directory to a user. If that was another one's, what is in it goes along; links are not followed.
@@ -27,6 +28,10 @@ package enum Directories {
       for name in names(in: "/proc/self/fd/\(directory)", areAll: true) {
         try give(name, in: directory, to: user, group)
       }
+    }
+    // On a frozen file system, chown(2) waits even if it changes nothing.
+    if fstatat(parent, path, &status, AT_SYMLINK_NOFOLLOW) == 0, status.st_uid == user, status.st_gid == group {
+      return
     }
     guard fchownat(parent, path, user, group, AT_SYMLINK_NOFOLLOW) == 0 else {
       throw .last("give \(path) to user \(user)")

@@ -19,6 +19,16 @@ package struct FileContent {
     try self.init(limit: limit) { () throws(Errno) in try openFile(path, O_RDONLY | O_NONBLOCK | O_NOCTTY) }
   }
 
+  /// Reads a file of this process's own. It does not ask the helper, and writes no access time, which could hang.
+  package init(ownPath path: String, limit: Int) throws(FileError) {
+    try self.init(limit: limit) { () throws(Errno) -> Int32 in
+      let descriptor: Int32 = Glibc.open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
+      guard descriptor >= 0 else { throw Errno.current }
+      keep_access_time(descriptor)
+      return descriptor
+    }
+  }
+
   /// Reads the file that `open` returns, and closes it.
   package init(limit: Int, open: () throws(Errno) -> Int32) throws(FileError) {
     let descriptor: Int32

@@ -40,6 +40,16 @@ package struct RunningProcess: Hashable, Sendable {
     return Set(targets.filter { $0.hasPrefix("socket:[") }.compactMap { UInt32($0.dropFirst(8).dropLast()) })
   }
 
+  /// Whether a process has ended except for a thread in uninterruptible sleep, as on a disk that hangs.
+  package static func isStuckExiting(_ id: pid_t) -> Bool {
+    func state(of thread: String) -> Character? {
+      let text: String? = try? SystemFile.text(of: "/proc/\(id)/task/\(thread)/stat")
+      // The state follows the name, which is in parentheses and may contain any character.
+      return text?.split(separator: ")").last?.dropFirst().first
+    }
+    return state(of: "\(id)") == "Z" && Directories.names(in: "/proc/\(id)/task").contains { state(of: $0) == "D" }
+  }
+
   /// Whether a process has the right to add addresses: CAP_NET_ADMIN, number 12 in linux/capability.h.
   static func mayChangeNetwork(_ id: pid_t) -> Bool {
     let lines = (try? SystemFile.text(of: "/proc/\(id)/status"))?.split(separator: "\n") ?? []

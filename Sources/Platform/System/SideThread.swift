@@ -37,7 +37,7 @@ package enum SideThread {
   package static func insist(_ body: @escaping @Sendable () -> Void) {
     var backoff: Backoff = .brief
     while !start(body) {
-      if backoff.restarts == 1 {
+      if backoff.restarts == 1, StandardErrorLog.hasRoom {
         _ = try? WholeFile.write("no thread can be started; waiting for a free process\n".utf8, to: STDERR_FILENO)
       }
       backoff.pause(afterLife: .zero)

@@ -25,6 +25,12 @@ package struct StandardErrorLog: LogHandler {
     return fstat(descriptor, &status) == 0 && name == "\(status.st_dev):\(status.st_ino)"
   }
 
+  /// Whether a line can be written without waiting for the reader.
+  package static var hasRoom: Bool {
+    var request = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+    return poll(&request, 1, 0) == 1 && Int32(request.revents) & POLLOUT != 0
+  }
+
   package subscript(metadataKey key: String) -> Logger.Metadata.Value? {
     get { metadata[key] }
     set { metadata[key] = newValue }

@@ -3,6 +3,7 @@
 import Control
 import Dispatch
 import NIOPosix
+import System
 import Testing
 
 @testable import Agent
@@ -35,7 +36,10 @@ struct RecorderTests {
   @Test func `a state file that cannot be written is reported, and the log goes on`() {
     let recorder = DiskWriter(logger: lines.logger(), stateDirectory: "/nowhere")
     // A disk that refuses goes on refusing, and is reported once.
-    for _ in 0..<3 { recorder.save(StateFile()) }
+    for _ in 0..<3 {
+      recorder.save(StateFile())
+      recorder.finish()
+    }
     recorder.log(.info, "next")
     recorder.finish()
     #expect(lines.all.count == 2 && lines.all.last == "info next")
@@ -44,14 +48,15 @@ struct RecorderTests {
 
   @Test func `a write that is held up is not confirmed, whatever became of the one before`() throws {
     let loop = MultiThreadedEventLoopGroup.singleton.next()
-    let recorder = DiskWriter(logger: lines.logger(), stateDirectory: "/nowhere")
+    let thread = DiskThread(WriteOrder(directory: "/nowhere"))
+    let recorder = DiskWriter(log: LogQueue(lines.logger()), stateDirectory: "/nowhere", on: thread)
     #expect(try recorder.confirmState(within: .seconds(60), on: loop).wait() == nil)
     for _ in 1...2 {
       let disk = DispatchSemaphore(value: 0)
-      recorder.flush { disk.wait() }
+      thread.read({ disk.wait() }, then: { _ in })
       recorder.save(StateFile())
       let early = try recorder.confirmState(within: .milliseconds(10), on: loop).wait()
-      #expect(early == "write /nowhere/state.json: still waiting for the disk or the log reader after 10 ms")
+      #expect(early == "write /nowhere/state.json: still waiting for the disk after 10 ms")
       disk.signal()
       #expect(try recorder.confirmState(within: .seconds(60), on: loop).wait()?.contains("ENOENT") == true)
     }
@@ -60,12 +65,12 @@ struct RecorderTests {
   @Test func `lines that nobody reads are dropped and counted, and whoever logs does not wait`() {
     let reading = DispatchSemaphore(value: 0)
     let recorder = DiskWriter(logger: lines.logger { if $0 == "info 0" { reading.wait() } }, stateDirectory: "/nowhere")
-    for number in 0..<(DiskWriter.capacity + 7) { recorder.log(.info, "\(number)") }
+    for number in 0..<(LogQueue.capacity + 7) { recorder.log(.info, "\(number)") }
     reading.signal()
     recorder.finish()
     recorder.log(.info, "last")
     recorder.finish()
     #expect(lines.all.contains("warning 7 log lines were dropped: the log reader is too slow"))
-    #expect(lines.all.count == DiskWriter.capacity + 2 && lines.all.last == "info last")
+    #expect(lines.all.count == LogQueue.capacity + 2 && lines.all.last == "info last")
   }
 }

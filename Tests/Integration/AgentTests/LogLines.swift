@@ -3,6 +3,7 @@
 import Dispatch
 import Logging
 import Synchronization
+import System
 import Testing
 
 @testable import Agent
@@ -45,11 +46,30 @@ final class LogLines: Sendable {
   }
 }
 
+extension Archive {
+  convenience init(stateDirectory: String, report: @escaping @Sendable (String?) -> Void) {
+    self.init(stateDirectory: stateDirectory, on: DiskThread(WriteOrder(directory: stateDirectory)), report: report)
+  }
+}
+
+extension Services {
+  convenience init(_ state: StateFile, stateDirectory: String, logger: Logger) {
+    let threads = ServiceThreads(stateDirectory: stateDirectory)
+    self.init(state, stateDirectory: stateDirectory, log: LogQueue(logger), threads: threads)
+  }
+}
+
 extension DiskWriter {
+  convenience init(logger: Logger, stateDirectory: String) {
+    let thread = DiskThread(WriteOrder(directory: stateDirectory))
+    self.init(log: LogQueue(logger), stateDirectory: stateDirectory, on: thread)
+  }
+
   /// Writes all that it was given, and returns.
   func finish() {
     let isDone = DispatchSemaphore(value: 0)
     flush { isDone.signal() }
     #expect(isDone.wait(timeout: .now() + 10) == .success)
+    #expect((0..<5).contains { _ in lines.flush() })
   }
 }

@@ -225,6 +225,11 @@ extension BatonTests {
         try pair.start(on: pair.alpha)
         try pair.require("the drain has ended on alpha") { server(on: pair.alpha).map { $0.drain == nil } == true }
         #expect(try #require(server(on: pair.beta)).drain == nil)
+
+        let obstacle = pair.runtime(of: pair.beta) + "/state.json.new"
+        try pair.wait(for: "a directory at \(obstacle)") { mkdir(obstacle, 0o700) == 0 }
+        let unsaved = try pair.baton(pair.beta, "drain", "http", "10.77.0.1")
+        #expect(unsaved.status == 0 && unsaved.output.contains("this may not survive a restart: "), "\(unsaved)")
       }
     }
 

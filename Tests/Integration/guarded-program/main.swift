@@ -118,7 +118,7 @@ let channel = try role.map { _ in try Channel(inherited: 3) }
 let context = GuardianContext(
   program: program,
   runtimeDirectory: plan.directory,
-  logger: Logger(label: "guarded-program") { _ in StandardErrorLog() },
+  logger: LogQueue.standardError.logger,
   keepAlive: {}
 )
 switch (role, channel) {

@@ -51,5 +51,7 @@ struct ServicesTextTests {
     #expect(serverDrainText(report, at: now) == "10.0.0.13:80 of web/http gets new connections again\n")
     report.unconfirmed = ["beta", "gamma"]
     #expect(serverDrainText(report, at: now).contains("again\nnot confirmed by beta, gamma: "))
+    report.stateProblem = "the disk is full"
+    #expect(serverDrainText(report, at: now).hasSuffix("\nwarning: this may not survive a restart: the disk is full\n"))
   }
 }

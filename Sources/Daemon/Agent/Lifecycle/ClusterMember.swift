@@ -26,40 +26,39 @@ final class ClusterMember {
   /// Joins the cluster.
   ///
   /// - Parameters:
+  ///   - startup: Nil if a reload joins the cluster.
   ///   - reloader: Handles `reload` requests from the control socket.
   ///   - didLeave: Called on some thread when the node has left.
   /// - Throws: If the node cannot start.
   init(
     _ loaded: LoadedConfiguration,
     _ process: ProcessContext,
+    during startup: Startup?,
     reloader: @escaping Reloader,
     didLeave: @escaping @Sendable () -> Void
   ) throws {
     let (configuration, settings, options) = (loaded.configuration, loaded.configuration.settings, process.options)
     self.loaded = loaded
-    // A witness has a subdirectory for each of its clusters.
-    let parents: [String] = [options.runtimeDirectory, options.stateDirectory]
-    let own: [String] = options.isWitness ? parents.map { "\($0)/\(settings.cluster)" } : parents
-    let (runtime, state) = (own[0], own[1])
-    lock = try InstanceLock(settings, directories: options.isWitness ? parents + own : own, process.logger)
+    let loader = StateLoader(configuration, process, startup)
+    lock = try InstanceLock(settings, stateDirectory: loader.state, process.logger) { try loader.makeDirectories() }
+    let memory: StateFile = try loader.load()
     let ports: BoundHealthPorts = try InstanceLock.bind(\.cause) { () throws(HealthPortError) in
       try BoundHealthPorts(settings)
     }
     self.ports = ports
-    let memory = StateFile.remembered(in: state, process.logger)
     // A witness's disk may be a memory card that fifty clusters share.
     let signOfLife: TimeAmount = options.isWitness ? .minutes(1) : JournalService.signOfLife
     let services = Services(
       memory,
-      stateDirectory: state,
-      logger: process.logger,
+      stateDirectory: loader.state,
+      log: .standardError,
       threads: process.threads,
       signOfLife: signOfLife
     )
     self.services = services
     services.show(loaded: loaded.path)
     services.router.connect(reloader: reloader)
-    server = try Self.serve(runtime, configuration, services)
+    server = try Self.serve(loader.runtime, configuration, services)
     let opened: OpenedHost? = try process.guardian.map { try OpenedHost(configuration, memory, $0, services, process) }
     services.configure(settings)
     services.configure(actionToken: loaded.actionToken)

@@ -3,9 +3,10 @@
 //
 // Threads: the heartbeat loop owns the node, its sockets and its timers, and does nothing that could block; the
 // kernel's thread works on netlink; one loop probes, and has helpers where something is watched; one serves the control
-// socket and the journal, and another one runs hooks; one thread writes log and state file; one waits for news from the
-// kernel, one for the guardian's end; one tracks connections; one watches the configuration; each command that runs has
-// one; the main thread waits for signals. A witness has five: heartbeats, control, disk, configuration and main.
+// socket and the journal, and another one runs hooks; log, state file and journal have a thread each, and one more
+// reports what was written; one waits for news from the kernel, one for the guardian's end; one tracks connections; one
+// watches the configuration; each command that runs has one; the main thread waits for signals. A witness has seven:
+// heartbeats, control, log, two for the disk, configuration and main.
 
 import Base
 import ConfigFile
@@ -46,7 +47,7 @@ package final class Daemon {
   /// - Parameter guardian: The connection to the guardian that started this process; nil for a witness.
   /// - Throws: If the daemon cannot start, in which case the host is unchanged.
   package static func run(_ options: AgentOptions, guardian: GuardianLink?) throws(AgentError) {
-    let logger = Logger(label: "batond") { _ in StandardErrorLog() }
+    let logger: Logger = LogQueue.standardError.logger
     FileLimit.raise()
     let signals = Signals.block()
     Memory.lock()
@@ -65,9 +66,13 @@ package final class Daemon {
     guard let found else { return }
     do {
       let daemon = try Daemon(options, files, logger, manager, guardian)
-      try daemon.start(found)
+      // Only the exit may release the daemon's locks, so that no write of this process begins after a successor has them.
+      _ = Unmanaged<Daemon>.passRetained(daemon)
+      try daemon.start(found, startup)
       signals.obey(daemon.obey)
       for member in daemon.members { try member.close(manager) }
+    } catch is Startup.Stopped {
+      return
     } catch {
       throw .system("\(error)")
     }
@@ -87,7 +92,9 @@ package final class Daemon {
       manager: manager,
       guardian: guardian,
       heartbeats: loop,
-      threads: options.isWitness ? ServiceThreads(shared: ServiceThreads.loop()) : ServiceThreads(),
+      threads: options.isWitness
+        ? ServiceThreads(shared: ServiceThreads.loop(), stateDirectory: options.stateDirectory)
+        : ServiceThreads(stateDirectory: options.stateDirectory),
       sockets: options.isWitness
         ? try loop.submit { NIOLoopBound(SharedSockets(on: loop), eventLoop: loop) }.wait() : nil
     )
@@ -99,14 +106,14 @@ package final class Daemon {
     }
   }
 
-  private func start(_ found: ConfigurationSet) throws {
+  private func start(_ found: ConfigurationSet, _ startup: Startup) throws {
     let logger: Logger = process.logger
     if !process.options.isWitness {
       for lack in Platform.current.shortfalls(isWitness: false) {
         logger.warning("\(lack.message); \(lack.suggestion)")
       }
     }
-    try membership.start(found)
+    try membership.start(found, startup)
     files.watch { [requests] in requests.post(.look) }
     // The guardian may have been replaced since the service manager started it.
     if let guardian = process.guardian { process.manager.mainProcess(guardian.pid) }

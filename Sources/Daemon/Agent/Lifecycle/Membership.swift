@@ -25,11 +25,16 @@ final class Membership {
   /// Joins the clusters that were found at startup.
   ///
   /// - Throws: When none of them could be joined.
-  func start(_ found: ConfigurationSet) throws {
+  func start(_ found: ConfigurationSet, _ startup: Startup) throws {
     log(found.complaints)
     var failure: (any Error)?
     for loaded in found.clusters {
-      do { try join(loaded) } catch { failure = error }
+      do {
+        try join(loaded, during: startup)
+      } catch {
+        if error is Startup.Stopped { throw error }
+        failure = error
+      }
     }
     if let failure, members.isEmpty { throw failure }
   }
@@ -79,7 +84,7 @@ final class Membership {
         continue
       }
       do {
-        try join(loaded)
+        try join(loaded, during: nil)
         report.changes = (report.changes ?? []) + ["joined cluster \(loaded.cluster)"]
         report.diagnostics += loaded.configuration.warnings.map(\.description)
       } catch {
@@ -88,11 +93,12 @@ final class Membership {
     }
   }
 
-  private func join(_ loaded: LoadedConfiguration) throws {
+  private func join(_ loaded: LoadedConfiguration, during startup: Startup?) throws {
     for warning in loaded.configuration.warnings { process.logger.warning("\(warning)") }
     let cluster: String = loaded.cluster
     do {
-      members[cluster] = try ClusterMember(loaded, process) { [requests] check, all, peer, reply in
+      members[cluster] = try ClusterMember(loaded, process, during: startup) {
+        [requests] check, all, peer, reply in
         requests.post(.reload(cluster: cluster, check: check, all: all, process: peer.process, reply: reply))
       } didLeave: { [remaining] in
         if remaining.count.subtract(1, ordering: .relaxed).newValue == 0 { Signals.finish() }
@@ -100,7 +106,7 @@ final class Membership {
       remaining.count.add(1, ordering: .relaxed)
     } catch {
       // Only a witness logs the error here. A serving node exits with the error and prints it then.
-      if process.options.isWitness { process.logger.error("\(error)") }
+      if process.options.isWitness, !(error is Startup.Stopped) { process.logger.error("\(error)") }
       throw error
     }
   }

@@ -1,5 +1,5 @@
 // Loads the configuration at startup. The host name identifies the node and may arrive late, from DHCP for example, so
-// the agent waits for it. Any other error is fatal.
+// the agent waits for it, as it does for a disk that hangs. Any other error is fatal.
 //
 // Meanwhile the service counts as started: the host's own start would wait for it otherwise. Its status says what is
 // missing. Nothing on the host has been touched yet.
@@ -12,8 +12,11 @@ import Logging
 import Supervision
 import System
 
-/// The startup phase before a configuration is loaded. Used on the main thread.
+/// The startup phase before a node runs. Used on the main thread.
 struct Startup {
+  /// The agent was told to stop while it waited for the disk.
+  struct Stopped: Error {}
+
   /// The path of the configuration file.
   let path: String
   let logger: Logger
@@ -69,12 +72,7 @@ struct Startup {
   /// - Returns: False if the agent was told to stop.
   private func awaitNews(since name: String) throws(AgentError) -> Bool {
     while HostName.current == name {
-      manager.alive()
-      if let guardian {
-        // Without its guardian the agent would get no stop signal, so it exits, and the service manager restarts both.
-        guard getppid() == guardian.pid else { throw .system("the guardian ended while batond waited for a host name") }
-        guardian.beat(holds: false, due: BootClock.now + Watch.beginningTime, obituaries: [])
-      }
+      try showLife(waitingFor: "a host name")
       switch signals.next(within: 1) {
       case .stop:
         manager.stopping()
@@ -87,5 +85,33 @@ struct Startup {
       }
     }
     return true
+  }
+
+  /// Waits for a result from a disk that hangs, for as long as that takes.
+  ///
+  /// - Throws: `Stopped`, or that the guardian has ended.
+  func wait<Value: Sendable>(for result: LateResult<Value>, because problem: String) throws -> Value {
+    logger.error("\(problem)")
+    manager.ready()
+    manager.status("Waiting: \(problem)")
+    let value: Value? = try result.wait { () throws -> Bool in
+      try showLife(waitingFor: "the disk")
+      return !signals.awaitStop()
+    }
+    guard let value else {
+      manager.stopping()
+      guardian?.rest()
+      throw Stopped()
+    }
+    logger.notice("the disk answers again")
+    return value
+  }
+
+  private func showLife(waitingFor subject: String) throws(AgentError) {
+    manager.alive()
+    guard let guardian else { return }
+    // Without its guardian the agent would get no stop signal, so it exits, and the service manager restarts both.
+    guard getppid() == guardian.pid else { throw .system("the guardian ended while batond waited for \(subject)") }
+    guardian.beat(holds: false, due: BootClock.now + Watch.beginningTime, obituaries: [])
   }
 }

@@ -8,6 +8,7 @@
 // They share the control thread, so that no operator's request can delay a heartbeat. Hooks have a separate thread: a
 // promotion may wait for a hook, and must not wait behind status requests.
 
+import Base
 import ConfigFile
 import Control
 import ControlServer
@@ -18,22 +19,24 @@ import NIOCore
 import NIOPosix
 import Probes
 import Settings
+import System
 
 struct ServiceThreads {
   /// The event loops that answer operators' requests and that run hooks.
   let (control, hooks): (any EventLoop, any EventLoop)
-  /// The thread that writes the log, state file and journal. If nil, each writer starts its own thread.
-  let disk: NIOThreadPool?
+  /// The threads that write the state file, and the journal with the recordings.
+  let (state, archive): (DiskThread, DiskThread)
 
   /// Creates dedicated threads for a single cluster.
-  init() {
-    (control, hooks) = (Self.loop(), Self.loop())
-    disk = nil
+  init(stateDirectory: String) {
+    let order = WriteOrder(directory: stateDirectory)
+    (control, hooks, state, archive) = (Self.loop(), Self.loop(), DiskThread(order), DiskThread(order))
   }
 
   /// Uses one event loop and one disk thread for all clusters of a witness.
-  init(shared loop: any EventLoop) {
-    (control, hooks, disk) = (loop, loop, .single())
+  init(shared loop: any EventLoop, stateDirectory: String) {
+    let disk = DiskThread(WriteOrder(directory: stateDirectory))
+    (control, hooks, state, archive) = (loop, loop, disk, disk)
   }
 
   static func loop() -> any EventLoop { MultiThreadedEventLoopGroup(numberOfThreads: 1).next() }
@@ -53,8 +56,11 @@ final class Services: Sendable {
   let hookLoop: any EventLoop
   private let status: StatusService
   private let watchers: Watchers
-  private let writer: DiskWriter
+  private let threads: ServiceThreads
   let flights: FlightFiles
+
+  /// How long a stop waits for the disk. It outlasts any adaptive timeout that could not be saved, and so any vote.
+  private static let diskTimeout: Duration = AdaptiveTimeout.longest + .seconds(2)
 
   /// - Parameters:
   ///   - state: The state file of the previous incarnation.
@@ -62,14 +68,15 @@ final class Services: Sendable {
   init(
     _ state: StateFile,
     stateDirectory: String,
-    logger: Logger,
-    threads: ServiceThreads = ServiceThreads(),
+    log: LogQueue,
+    threads: ServiceThreads,
     signOfLife: TimeAmount = JournalService.signOfLife
   ) {
     eventLoop = threads.control
     hookLoop = threads.hooks
-    writer = DiskWriter(logger: logger, stateDirectory: stateDirectory, on: threads.disk ?? .single())
-    let archive = Archive(stateDirectory: stateDirectory, on: threads.disk ?? .single()) { [writer] problem in
+    self.threads = threads
+    let writer = DiskWriter(log: log, stateDirectory: stateDirectory, on: threads.state)
+    let archive = Archive(stateDirectory: stateDirectory, on: threads.archive) { problem in
       guard let problem else { return writer.log(.notice, "events are written to disk again") }
       writer.log(.error, "\(problem); events are not saved until it can be written")
     }
@@ -134,17 +141,23 @@ final class Services: Sendable {
 
   func show(helperProblem: String?) { status.show(helperProblem: helperProblem) }
 
-  /// Waits for the hooks to end, and for the state file, journal and log to be written.
+  /// Waits for the hooks to end, and for a limited time for the state file and the journal to be written.
   ///
   /// - Parameter manager: The service manager, which is asked for the time that the hooks may take.
   func close(_ manager: ServiceManager) throws {
     let closeHooks: (@escaping @Sendable () -> Void) -> Void = { [hooks] completion in
       hooks.close(expect: { manager.extendTimeout($0 + StopTimeout.margin) }, completion: completion)
     }
-    for close in [closeHooks, store.close, journal.close, writer.flush] {
+    for close in [closeHooks, store.close, journal.close] {
       let isClosed = eventLoop.makePromise(of: Void.self)
       close { isClosed.succeed() }
       try isClosed.futureResult.wait()
+    }
+    let deadline: Instant = BootClock.now + Self.diskTimeout
+    if !threads.state.finish(by: deadline) {
+      journal.warn("the disk does not answer; the next start may lack the last changes of terms and maintenance")
+    } else if !threads.archive.finish(by: deadline) {
+      journal.warn("the disk does not answer; the last events may be lost")
     }
   }
 }

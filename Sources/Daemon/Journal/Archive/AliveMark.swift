@@ -19,7 +19,7 @@ package struct AliveMark: Codable {
 
   /// The last agent's mark; nil if it is missing or unreadable.
   static func load(directory: String) -> AliveMark? {
-    guard let content = try? FileContent(path: "\(directory)/\(name)", limit: 4_096) else { return nil }
+    guard let content = try? FileContent(ownPath: "\(directory)/\(name)", limit: 4_096) else { return nil }
     return try? JSONDecoder().decode(AliveMark.self, from: Data(content.bytes))
   }
 
@@ -42,7 +42,7 @@ package struct AliveMark: Codable {
 
   /// The host's current boot ID.
   static var presentBoot: String {
-    let content = try? FileContent(path: "/proc/sys/kernel/random/boot_id", limit: 4_096)
+    let content = try? FileContent(ownPath: "/proc/sys/kernel/random/boot_id", limit: 4_096)
     return String(decoding: content?.bytes.prefix { $0 != UInt8(ascii: "\n") } ?? [], as: UTF8.self)
   }
 }

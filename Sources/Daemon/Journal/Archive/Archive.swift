@@ -1,16 +1,15 @@
-// The journal on disk, for questions about the past that outlive the agent. A disk may be slow, full, read-only or
-// gone: that costs records, which are counted, and never time.
+// The journal on disk, for questions about the past that outlive the agent. A disk may be slow, full, read-only,
+// hanging or gone: that costs records, which are counted, and never time.
 
 import Base
 import Control
-import NIOPosix
 import Synchronization
 import System
 
 /// Keeps records, and finds them again. Any thread may use it; the disk is used by a thread of its own.
 package final class Archive: Sendable {
   private let directory: String
-  private let thread: NIOThreadPool
+  let thread: DiskThread
   private let files: Mutex<JournalFiles>
   private let waiting = Atomic<Int>(0)
   private let state = Mutex(State())
@@ -33,11 +32,10 @@ package final class Archive: Sendable {
 
   /// - Parameters:
   ///   - stateDirectory: Where the journal has a directory of its own.
-  ///   - thread: Runs, and does one thing after the other.
   ///   - report: Takes why records cannot be kept, once; and nil when they can again.
   package init(
     stateDirectory: String,
-    on thread: NIOThreadPool = .single(),
+    on thread: DiskThread,
     report: @escaping @Sendable (String?) -> Void
   ) {
     self.thread = thread
@@ -47,28 +45,39 @@ package final class Archive: Sendable {
   }
 
   /// How it fares.
-  var health: JournalReport { state.withLock { JournalReport(lost: $0.lost, problem: $0.problem) } }
+  var health: JournalReport {
+    let stall: String? = self.stall
+    return state.withLock { JournalReport(lost: $0.lost, problem: stall ?? $0.problem) }
+  }
+
+  /// Says for how long the disk has been hanging; nil if it is not.
+  var stall: String? { thread.stall.map { "\(directory): \($0)" } }
 
   func keep(_ record: EventRecord) {
     guard waiting.add(1, ordering: .relaxed).newValue <= Self.capacity else {
       waiting.subtract(1, ordering: .relaxed)
       return state.withLock { $0.lost += 1 }
     }
-    thread.submit { [self, delay = WriteDelay(for: record)] _ in
+    attempt(.record) { [self, delay = WriteDelay(for: record)] () throws(SystemError) in
       defer { waiting.subtract(1, ordering: .relaxed) }
       delay?.wait()
       guard let line = try? record.encoded() else { return }
-      attempt(.record) { () throws(SystemError) in
-        try files.withLock { (files) throws(SystemError) in try files.append(line, at: .now) }
-      }
+      try files.withLock { (files) throws(SystemError) in try files.append(line, at: .now) }
     }
   }
 
-  /// Does something with the disk, and takes note of how that went.
-  private func attempt(_ content: Content, _ work: () throws(SystemError) -> Void) {
-    var refusal: String?
-    do throws(SystemError) { try work() } catch { refusal = "\(error)" }
-    let (former, problem) = state.withLock { [refusal] state in
+  /// Writes to the disk, and takes note of how that went.
+  private func attempt(_ content: Content, _ work: @escaping @Sendable () throws(SystemError) -> Void) {
+    thread.write { () -> String? in
+      do throws(SystemError) { try work() } catch { return "\(error)" }
+      return nil
+    } then: { [self] (refusal: String?) in
+      note(refusal, of: content)
+    }
+  }
+
+  private func note(_ refusal: String?, of content: Content) {
+    let (former, problem) = state.withLock { state in
       let former = state.problem
       state.refusals[content] = refusal
       if refusal != nil, content == .record { state.lost += 1 }
@@ -81,22 +90,29 @@ package final class Archive: Sendable {
 
   /// Says how the agent before this one ended, on some thread; nil when nothing is known of any.
   func findFormerRun(_ completion: @escaping @Sendable (FormerRun?) -> Void) {
-    thread.submit { [directory] _ in
-      completion(AliveMark.load(directory: directory).map { FormerRun($0, boot: AliveMark.presentBoot) })
+    thread.read { [directory] () -> AliveMark? in
+      AliveMark.load(directory: directory)
+    } then: { (mark: AliveMark?) in
+      completion(mark.map { FormerRun($0, boot: AliveMark.presentBoot) })
     }
   }
 
   /// Marks that the agent is alive, or that it leaves in order; and has on the disk what was kept before.
   func markAlive(hasLeft: Bool = false) {
+    if !hasLeft, let stall {
+      // Marks must not pile up behind a disk that hangs. One is queued with the report, and ends it when it is written.
+      guard state.withLock({ $0.refusals[.signOfLife] == nil }) else { return }
+      note(stall, of: .signOfLife)
+    }
     let mark = AliveMark(time: .now, boot: AliveMark.presentBoot, hasLeft: hasLeft)
-    thread.submit { [self] _ in
+    attempt(.signOfLife) { [self] () throws(SystemError) in
       files.withLock { $0.sync() }
-      attempt(.signOfLife) { () throws(SystemError) in try mark.save(directory: directory) }
+      try mark.save(directory: directory)
     }
   }
 
   /// Calls back when all that was asked before is done.
-  func flush(_ completion: @escaping @Sendable () -> Void) { thread.submit { _ in completion() } }
+  func flush(_ completion: @escaping @Sendable () -> Void) { thread.flush(completion) }
 
   // MARK: Reading
 
@@ -109,17 +125,20 @@ package final class Archive: Sendable {
     before present: [EventRecord],
     _ completion: @escaping @Sendable ([EventRecord]) -> Void
   ) {
-    thread.submit { [self] _ in
-      var search = JournalSearch(limit, matching: filter, present: present)
-      files.withLock { files in
-        for path in files.paths.reversed() where !search.isDone && !search.isPast {
-          files.readBackwards(path) { lines in
-            search.take(lines: lines)
-            return !search.isDone
-          }
+    thread.read({ [self] () -> [EventRecord] in search(limit, matching: filter, before: present) }, then: completion)
+  }
+
+  private func search(_ limit: Int, matching filter: EventFilter, before present: [EventRecord]) -> [EventRecord] {
+    var search = JournalSearch(limit, matching: filter, present: present)
+    files.withLock { files in
+      for path in files.paths.reversed() where !search.isDone && !search.isPast {
+        files.readBackwards(path) { lines in
+          thread.noteProgress()
+          search.take(lines: lines)
+          return !search.isDone
         }
       }
-      completion(search.records)
     }
+    return search.records
   }
 }

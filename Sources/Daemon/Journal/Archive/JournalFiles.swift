@@ -86,7 +86,7 @@ struct JournalFiles {
     let path = path(began)
     let descriptor = Glibc.open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600)
     guard descriptor >= 0 else { throw .last("open \(path)") }
-    let content = (try? FileContent(path: path, limit: largest * 2))?.bytes ?? []
+    let content = (try? FileContent(ownPath: path, limit: largest * 2))?.bytes ?? []
     let size = (content.lastIndex(of: UInt8(ascii: "\n")) ?? -1) + 1
     guard size == content.count || ftruncate(descriptor, off_t(size)) == 0 else {
       defer { Glibc.close(descriptor) }

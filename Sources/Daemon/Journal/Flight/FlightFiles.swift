@@ -23,19 +23,34 @@ package final class FlightFiles: Sendable {
     (directory, self.journal) = ("\(stateDirectory)/flights", journal)
   }
 
-  /// Keeps one, and notes where.
+  /// Keeps one, and notes where. It waits for the disk, unless that hangs.
   ///
   /// - Returns: Its path.
   @discardableResult
   package func keep(_ flight: FlightRecording, because cause: String) throws(SystemError) -> String {
-    try Directories.make(directory, mode: 0o700)
     // A name that sorts by time, and that a shell does not have to be told of.
     let time = "\(Timestamp.now)".filter { $0 != ":" && $0 != "-" }
     let path = "\(directory)/\(time)\(Self.suffix)"
-    try WholeFile.create(path, with: flight.redacted.bytes, permissions: 0o600)
-    prune()
-    journal.note(.recorded(path, because: cause))
+    let thread: DiskThread = journal.archive.thread
+    let timeout = SystemError("write \(path)", cause: Errno(code: ETIMEDOUT, detail: "the disk does not answer"))
+    guard thread.stall == nil else { throw timeout }
+    let bytes: [UInt8] = flight.redacted.bytes
+    let result = LateResult<Result<Void, SystemError>>()
+    thread.write { [self] () -> Result<Void, SystemError> in
+      Result { () throws(SystemError) in try write(bytes, to: path) }
+    } then: { [journal] (outcome: Result<Void, SystemError>) in
+      if case .success = outcome { journal.note(.recorded(path, because: cause)) }
+      result.provide(outcome)
+    }
+    guard let outcome = result.wait(while: { thread.stall == nil }) else { throw timeout }
+    try outcome.get()
     return path
+  }
+
+  private func write(_ bytes: [UInt8], to path: String) throws(SystemError) {
+    try Directories.make(directory, mode: 0o700)
+    try WholeFile.create(path, with: bytes, permissions: 0o600)
+    prune()
   }
 
   /// The same for something that may come again and again.

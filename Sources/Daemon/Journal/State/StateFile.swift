@@ -8,6 +8,7 @@ import Election
 import FoundationEssentials
 import Glibc
 import Logging
+import Settings
 import System
 
 /// The state that survives a restart of the agent.
@@ -78,7 +79,7 @@ package struct StateFile: Codable, Equatable {
     let path = "\(directory)/\(name)"
     let content: FileContent
     do throws(FileError) {
-      content = try FileContent(path: path, limit: maximumSize)
+      content = try FileContent(ownPath: path, limit: maximumSize)
     } catch {
       if error.code == ENOENT { return (StateFile(), []) }
       throw .unreadable(path: path, cause: error.message)
@@ -154,8 +155,30 @@ enum StateFileError: Error, CustomStringConvertible {
 }
 
 extension StateFile {
-  /// Loads the previous agent's state. A damaged file is logged and ignored, so that it cannot keep the VIPs down.
-  package static func remembered(in directory: String, _ logger: Logger) -> StateFile {
+  /// Loads the previous agent's state, allowing for a write that it could not finish.
+  package static func remembered(in directory: String, after order: WriteOrder, _ logger: Logger) -> StateFile {
+    // This comes first, since the write may finish right after the file was read.
+    let isBehind: Bool = order.isBehind
+    if isBehind {
+      logger.warning("a write of the previous run still hangs; \(directory)/\(name) may lack its last changes")
+    }
+    var file: StateFile = usable(in: directory, logger)
+    guard isBehind || refusesWrites(directory) else { return file }
+    // That agent may have acknowledged a longer timeout than the file has, and a vote binds for as long.
+    let longest: Duration = Timing(interval: .zero, timeout: AdaptiveTimeout.longest).interval
+    file.longestIntervalMicroseconds = max(file.longestIntervalMicroseconds ?? 0, longest.nanoseconds / 1000)
+    return file
+  }
+
+  /// Whether a directory is read-only or its disk is full. Trying a write instead could hang.
+  private static func refusesWrites(_ directory: String) -> Bool {
+    var disk = statvfs()
+    // A file system without a limit reports no blocks at all.
+    return access(directory, W_OK) != 0 || statvfs(directory, &disk) == 0 && disk.f_blocks > 0 && disk.f_bavail == 0
+  }
+
+  /// A damaged file is logged and ignored, so that it cannot keep the VIPs down.
+  private static func usable(in directory: String, _ logger: Logger) -> StateFile {
     do throws(StateFileError) {
       let (file, damaged) = try load(directory: directory)
       if !damaged.isEmpty {

@@ -80,7 +80,7 @@ package enum ProberProcess {
     if forbid_programs() != 0 {
       // The kernel or container does not support seccomp filters. Probing must continue, so this is only a warning.
       let complaint = "\(SystemError.last("give up the right to start programs")); this process goes on with it\n"
-      _ = try? WholeFile.write(complaint.utf8, to: STDERR_FILENO)
+      if StandardErrorLog.hasRoom { _ = try? WholeFile.write(complaint.utf8, to: STDERR_FILENO) }
     }
   }
 

@@ -71,6 +71,9 @@ const char *sigabbrev_np(int number);
 #ifndef SYS_pidfd_getfd
 #define SYS_pidfd_getfd 438
 #endif
+#ifndef SYS_close_range
+#define SYS_close_range 436
+#endif
 
 /// The kernel's timer tick, in nanoseconds: the clock that moves with it has this resolution, clock_getres(2).
 static inline int64_t kernel_tick_nanoseconds(void) {
@@ -87,6 +90,10 @@ static inline int open_process(int number) { return (int)syscall(SYS_pidfd_open,
 static inline int copy_process_descriptor(int process, int number) {
   return (int)syscall(SYS_pidfd_getfd, process, number, 0U);
 }
+
+/// Gives the calling thread its own table of descriptors, with those below `first`; -1 with errno. The flag is
+/// CLOSE_RANGE_UNSHARE of close_range(2).
+static inline int unshare_and_close_from(int first) { return (int)syscall(SYS_close_range, first, ~0U, 2U); }
 
 /// The calling thread's number, gettid(2).
 static inline pid_t thread_number(void) { return (pid_t)syscall(SYS_gettid); }
@@ -161,6 +168,15 @@ ssize_t send_with_descriptors(int socket, const void *bytes, size_t size, const 
 /// Receives one message, waiting for it. `descriptors` has room for the most, and -1 where there is none. Returns what
 /// recvmsg(2) does; a message that did not fit is an error, EMSGSIZE.
 ssize_t receive_with_descriptors(int socket, void *bytes, size_t size, int *descriptors);
+
+// Locks of an open file description, and reading without a write, fcntl(2) and open(2). Their flags are for GNU sources only.
+
+/// Takes a read lock on one byte, which lasts until the descriptor is closed. A failure is ignored.
+void lock_byte(int descriptor, int64_t offset);
+/// Whether another open file description has locked a byte before this one. False if the kernel does not tell.
+_Bool is_locked_below(int descriptor, int64_t offset);
+/// Keeps reads from updating the file's access time, if this process owns the file.
+void keep_access_time(int descriptor);
 
 // Many datagrams in one call. `struct mmsghdr` is for GNU sources only.
 

@@ -158,6 +158,8 @@ package struct ServerDrainReport: Codable, Hashable, Sendable {
   package var server: ServerReport
   /// The group's other nodes that have not confirmed the command; nil if all have.
   @Nullable package var unconfirmed: [String]?
+  /// Why the change is not in this node's state file; nil if it is.
+  @Nullable package var stateProblem: String?
 
   package init(node: String, group: String, service: ServiceReport, server: ServerReport) {
     (self.node, self.group, self.service, self.server) = (node, group, service, server)

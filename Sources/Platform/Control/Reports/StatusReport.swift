@@ -105,7 +105,7 @@ package struct JournalReport: Codable, Hashable, Sendable {
 
   /// What is wrong, in words; nil when nothing is.
   package var note: String? {
-    guard lost > 0 || problem != nil else { return nil }
+    guard lost > 0 else { return problem.map { "events cannot be kept on disk: \($0)" } }
     return "\(lost) events could not be kept on disk since the agent started"
       + (problem.map { ", and none can be now: \($0)" } ?? "")
   }

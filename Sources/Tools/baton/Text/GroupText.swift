@@ -225,9 +225,11 @@ func maintenanceText(_ outcome: MaintenanceOutcome, at now: Timestamp) -> String
     lines.append("still master, because no other node can take over: \(outcome.stillHeld.joined(separator: ", "))")
   }
   lines += outcome.obstacles ?? []
-  if let problem = outcome.stateProblem { lines.append("warning: this may not survive a restart: \(problem)") }
+  if let problem = outcome.stateProblem { lines.append(unsavedWarning(problem)) }
   return lines.joined(separator: "\n") + "\n"
 }
+
+func unsavedWarning(_ problem: String) -> String { "warning: this may not survive a restart: \(problem)" }
 
 extension EventRecord.Level {
   /// The style for a message of this level.

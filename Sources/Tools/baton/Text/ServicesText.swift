@@ -64,9 +64,10 @@ func serverDrainText(_ report: ServerDrainReport, at now: Timestamp) -> String {
     report.unconfirmed.map {
       "not confirmed by \($0.joined(separator: ", ")): a node catches up when it is back, but 0.5.0 needs the command itself\n"
     } ?? ""
-  guard let drain = report.server.drain else { return "\(place) gets new connections again\n" + unconfirmed }
+  let warnings: String = unconfirmed + (report.stateProblem.map { unsavedWarning($0) + "\n" } ?? "")
+  guard let drain = report.server.drain else { return "\(place) gets new connections again\n" + warnings }
   let end = drain.until.map { " until \($0), \(($0 - now).readable) from now" } ?? " until `baton drain --end`"
-  var text = "\(place) gets no new connections\(end)\n\(unconfirmed)\(leftText(report.server))\n"
+  var text = "\(place) gets no new connections\(end)\n\(warnings)\(leftText(report.server))\n"
   switch report.service.state {
   case .serving: break
   case .sorry:

@@ -50,23 +50,18 @@ struct InstanceLock: ~Copyable {
 
   /// Takes both locks, waiting for an exiting predecessor if needed. A failure leaves the host untouched.
   ///
-  /// - Parameter directories: The daemon's directories, which are created if needed. The last is the state directory.
-  init(_ settings: ClusterSettings, directories: [String], _ logger: Logger) throws(InstanceLockError) {
+  /// - Parameter makeDirectories: Creates the daemon's directories if needed.
+  init(_ settings: ClusterSettings, stateDirectory: String, _ logger: Logger, makeDirectories: () throws -> Void) throws
+  {
     let deadline = BootClock.now + Self.timeout
     // The name is locked first, so that the directories of another running daemon, and their owner, stay untouched.
     var holder: pid_t?
     let name = try Self.retry(until: deadline, while: \.mayPass) { () throws(InstanceLockError) in
       try Self.take(settings, &holder, logger)
     }
-    for directory in directories {
-      do throws(SystemError) {
-        for warning in try SafeDirectory.make(directory) { logger.warning("\(warning)") }
-      } catch {
-        throw .system(error)
-      }
-    }
+    try makeDirectories()
     let directory = try Self.retry(until: deadline, while: \.mayPass) { () throws(InstanceLockError) in
-      try Self.lock(directories[directories.count - 1])
+      try Self.lock(stateDirectory)
     }
     try Self.checkAddresses(of: settings)
     self.directory = directory

@@ -57,6 +57,15 @@ struct Signals {
     return Order(signal, info)
   }
 
+  /// Waits briefly for an order to stop, and returns whether one came. Other signals stay pending.
+  func awaitStop() -> Bool {
+    var stops = sigset_t()
+    sigemptyset(&stops)
+    for signal in [SIGTERM, SIGINT] { sigaddset(&stops, signal) }
+    var timeout = timespec(tv_sec: 0, tv_nsec: 100_000_000)
+    return sigtimedwait(&stops, nil, &timeout) > 0
+  }
+
   /// Wakes the main thread, so that it handles its queued requests. Any thread may call this.
   static func wake() { kill(getpid(), SIGUSR2) }
 
