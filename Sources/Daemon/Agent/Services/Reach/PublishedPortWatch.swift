@@ -7,7 +7,6 @@ import Heartbeats
 import Journal
 import LinuxNetwork
 import NIOCore
-import NIOPosix
 import Settings
 import System
 
@@ -25,8 +24,6 @@ final class PublishedPortWatch: HostService {
 
   private static let period: Duration = .seconds(2)
   private static let longestPause: Duration = .seconds(60)
-  /// A large rule set takes long to read.
-  private static let thread: NIOThreadPool = .single()
 
   init(_ journal: JournalService) { self.journal = journal }
 
@@ -54,15 +51,16 @@ final class PublishedPortWatch: HostService {
     dueAt = nil
     let settings: ClusterSettings = driver.settings
     let served: [() -> Void] = exchange(&waiting, with: [])
-    let finish: ([UnforwardedPort], Duration) -> Void = { [self] found, cost in
+    let finish: ([UnforwardedPort]?, Duration) -> Void = { [self] found, cost in
       // The routine rounds take about 2 % of a core at most.
       dueAt = BootClock.now + min(cost * 50, Self.longestPause)
-      take(found, driver)
+      if let found { take(found, driver) } else { publish(cleared: [], driver) }
       for completion in served { completion() }
       if dueAt != nil, !waiting.isEmpty { beginRound(driver) }
     }
     let bound = NIOLoopBound(finish, eventLoop: driver.eventLoop)
-    Self.thread.submit { _ in
+    // A large rule set takes long to read.
+    let hasThread: Bool = SideThread.start {
       SideThread.leaveRealtime()
       let start: Duration = Self.threadTime
       // DNAT needs connection tracking, which also tracks the heartbeats.
@@ -70,6 +68,7 @@ final class PublishedPortWatch: HostService {
       let cost: Duration = Self.threadTime - start
       bound.eventLoop.execute { bound.value(found, cost) }
     }
+    if !hasThread { finish(nil, .zero) }
   }
 
   /// The CPU time of the calling thread. Elapsed time would put the next round off on a host that is merely busy.
