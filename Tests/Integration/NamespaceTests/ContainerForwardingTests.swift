@@ -51,6 +51,19 @@ extension BatonTests {
       }
     }
 
+    @Test func `a published port needs no socket for the VIP`() throws {
+      try Cluster.inLab { pair in
+        func isRefused() -> Bool { (try? pair.diagnose(on: pair.alpha))?.output.contains("but not at") ?? true }
+        try pair.write(plan, on: pair.alpha)
+        let script = "import socket,time; s=socket.create_server(('127.0.0.1',8080)); time.sleep(60)"
+        let program = try pair.startProgram(["python3", "-c", script], on: pair.alpha)
+        defer { program.end() }
+        try pair.wait(for: "a warning") { isRefused() }
+        try publish(on: pair.alpha)
+        #expect(!isRefused())
+      }
+    }
+
     @Test func `the master learns of it, and is not cleared for a reboot`() throws {
       try Cluster.inLab { pair in
         for host in pair.hosts {

@@ -33,6 +33,11 @@ extension PacketFilter {
     }
   }
 
+  /// The address to which DNAT sends the clients of a port, on whichever interface they come in.
+  package func destination(of port: ClientPort, at address: IPAddress) -> IPAddress? {
+    destination(of: .request(to: address, port: port.number, over: port.transport, on: nil, nodes: []))?.address
+  }
+
   /// The destination of the first DNAT rule that may match an arriving packet; nil if there is none.
   package func destination(of packet: TrialPacket) -> Endpoint? {
     let hook = UInt32(NF_INET_PRE_ROUTING.rawValue)

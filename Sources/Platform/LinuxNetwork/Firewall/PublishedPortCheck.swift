@@ -77,7 +77,7 @@ package struct PublishedPortCheck {
       ($0.number, $0.transport.rawValue) < ($1.number, $1.transport.rawValue)
     }
     let anywhere: IPAddress = vip.family == .v4 ? IPAddress(v4: 0) : IPAddress(v6: 0)
-    var intended: Set<ClientPort> = Set(all.filter { destination(of: $0, at: anywhere) == nil })
+    var intended: Set<ClientPort> = Set(all.filter { filter.destination(of: $0, at: anywhere) == nil })
     var probed: [ClientPort] = []
     var containers: Set<IPAddress> = Set(intended.compactMap { targets[$0]?.address })
     for probe in group.probes.map(\.kind) {
@@ -88,7 +88,9 @@ package struct PublishedPortCheck {
       if probe.namesClientPort { intended.formUnion(asked) }
       containers.formUnion(asked.compactMap { targets[$0]?.address })
       // The port of a health check may be published only on the loopback address, or not at all.
-      if let address = probe.endpoint?.address { containers.insert(destination(of: port, at: address) ?? address) }
+      if let address = probe.endpoint?.address {
+        containers.insert(filter.destination(of: port, at: address) ?? address)
+      }
     }
     let web: [ClientPort] = [ClientPort(number: 80, transport: .tcp), ClientPort(number: 443, transport: .tcp)]
     let servesElsewhere: Bool = (probed + web).contains {
@@ -145,10 +147,6 @@ package struct PublishedPortCheck {
     // sysctl(8) writes the dot in the name of a VLAN as a slash.
     let name: String = interface.split(separator: ".").joined(separator: "/")
     return value("ipv4/ip_forward") == false ? "net.ipv4.ip_forward" : "net.ipv4.conf.\(name).forwarding"
-  }
-
-  private func destination(of port: ClientPort, at address: IPAddress) -> IPAddress? {
-    filter.destination(of: .request(to: address, port: port.number, over: port.transport, on: nil, nodes: []))?.address
   }
 
   /// Nil where the firewall may see another interface than the VIP's.

@@ -31,6 +31,7 @@ struct ListenerCheck {
   /// others.
   func problems() -> [(message: String, suggestion: String)] {
     let present = Set(InterfaceAddress.all().map(\.address))
+    let filter: PacketFilter? = try? PacketFilter()
     return groups.compactMap { group in
       let found: [Socket] = group.probes.flatMap { sockets(of: $0.kind) }
       // A UDP server may bind each address as it appears, as BIND and ntpd do, so only the master can tell.
@@ -38,7 +39,9 @@ struct ListenerCheck {
         $0.port.transport == .udp && !$0.listener.address.isLoopback && present.contains($0.listener.address)
       }
       let missed: [IPAddress] = group.virtualAddresses.map(\.address).filter { address in
-        !found.contains { $0.listener.serves(address) } && (present.contains(address) || !mayBindLater)
+        // Podman reserves a published port only for IPv4, although its DNAT serves both families.
+        !found.contains { $0.listener.serves(address) || filter?.destination(of: $0.port, at: address) != nil }
+          && (present.contains(address) || !mayBindLater)
       }
       guard !found.isEmpty, !missed.isEmpty else { return nil }
       let ports: String = found.map(\.port.number).uniqued().sorted().map { "\($0)" }.joined(separator: ", ")

@@ -42,7 +42,7 @@ struct UDPReplyCheck {
         let addresses = virtualAddresses(reaching: socket).filter { (vip: IPAddress) -> Bool in
           // A container engine only reserves a published port, since DNAT takes the clients past its socket.
           families.contains(vip.family)
-            && filter?.destination(of: .request(to: vip, port: port, over: .udp, on: nil, nodes: [])) == nil
+            && filter?.destination(of: ClientPort(number: port, transport: .udp), at: vip) == nil
         }
         if !addresses.isEmpty { server = owner }
         missed += addresses
