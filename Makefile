@@ -242,6 +242,10 @@ test-drill: $(BUILD_DEB) needs-systemd
 test-history: $(BUILD_PROGRAMS) needs-package needs-systemd
 	Tests/System/History/run $(SUITE) $(PROGRAMS)
 
+## Follows the guide to containers with Podman and Docker, and breaks them beside keepalived. Takes five minutes.
+test-containers: $(BUILD_PROGRAMS) needs-package needs-systemd
+	Tests/System/Containers/run $(SUITE) $(PROGRAMS) "$(CASES)"
+
 ## Runs the Ansible role against a pair.
 test-ansible: $(BUILD_DEB) needs-ansible
 	cd etc/ansible && ansible-lint --offline

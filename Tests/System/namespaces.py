@@ -57,7 +57,8 @@ def plug(switch: str | None, port: str, namespace: str, address: str, mac: str |
 
 
 def path(namespace: str) -> str:
-    return f"/run/netns/{namespace}"
+    """A namespace without a name is given by its absolute path."""
+    return os.path.join("/run/netns", namespace)
 
 
 def pids(namespace: str) -> list[int]:
