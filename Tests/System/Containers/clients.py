@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import socket
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import namespaces
@@ -16,6 +17,8 @@ QUERY: bytes = b"\0\1\1\0\0\1\0\0\0\0\0\0\3www\7example\3com\0\0\1\0\1"
 UPGRADE: bytes = b"GET /socket HTTP/1.1\r\nHost: lab\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n"
 UPGRADED: bytes = b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n"
 PING, PONG = b"\x89\x80\0\0\0\0", b"\x8a\0"
+# A websocket on an earlier visitor's port could meet that socket in TIME_WAIT, which is a stated limit of the resets.
+PORTS: Iterator[int] = itertools.cycle(range(10000, 30000))
 
 
 class Application(asyncio.Protocol):
@@ -79,26 +82,30 @@ class Websocket:
         self.vip, self.namespace = vip, namespace
         self.connection: socket.socket | None = None
         self.breaks: int = 0
-        self.ponged = asyncio.Event()
+        self.has_pong: bool = False
 
     async def run(self) -> None:
         while True:
             with ThreadPoolExecutor(initializer=namespaces.enter, initargs=[self.namespace]) as inside:
                 client = inside.submit(socket.socket, family(self.vip)).result()
             with contextlib.suppress(OSError), client:
+                client.bind(("", next(PORTS)))
                 if b" 101 " in await exchange(client, (self.vip, 80), UPGRADE):
                     self.connection = client
                     while await asyncio.get_running_loop().sock_recv(client, 512):
-                        self.ponged.set()
+                        self.has_pong = True
             self.breaks += self.connection is not None
             self.connection = None
             await asyncio.sleep(0.2)
 
     async def is_alive(self) -> bool:
         """Sends a ping. A client that had hung is then reset, unless its packets are lost."""
-        self.ponged.clear()
+        self.has_pong = False
         with contextlib.suppress(OSError):
-            if self.connection:
-                self.connection.send(PING)
-                await asyncio.wait_for(self.ponged.wait(), PATIENCE)
-        return self.ponged.is_set()
+            async with asyncio.timeout(5):
+                while not (pinged := self.connection):
+                    await asyncio.sleep(SPACING)
+                pinged.send(PING)
+                while self.connection is pinged and not self.has_pong:
+                    await asyncio.sleep(SPACING)
+        return self.has_pong

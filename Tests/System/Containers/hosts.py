@@ -109,7 +109,7 @@ class Pair:
         return [host for host in ADDRESSES if Path(self.lab["LAB"], host, "init").exists()]
 
     def holders(self) -> list[str]:
-        shown = f"address show to {self.setup.vip}"
+        shown = f"-brief address show to {self.setup.vip}"
         return [host for host in self.running() if namespaces.ip(self.namespace(host), shown)]
 
     def pid(self, host: str, container: str) -> str:
