@@ -1,6 +1,8 @@
 """A host has no free processes or descriptors for a while."""
 
-import resource
+import pathlib
+import re
+import subprocess
 import time
 
 
@@ -39,20 +41,27 @@ def master(pair):
     return f"{during}; at a later crash, {pair.client.figures()}"
 
 
+def limit_files(pid, count):
+    """Sets the soft limit, and returns the former one. As the process's own user, this needs no CAP_SYS_RESOURCE."""
+    status = pathlib.Path(f"/proc/{pid}/status").read_text()
+    user, group = map(int, re.findall(r"^[UG]id:\s+(\d+)", status, re.MULTILINE))
+    former = re.search(r"Max open files +(\d+)", pathlib.Path(f"/proc/{pid}/limits").read_text())[1]
+    subprocess.run(["prlimit", f"--pid={pid}", f"--nofile={count}:"], user=user, group=group, check=True)
+    return former
+
+
 def descriptors(pair):
     """No process of the master's daemon can open a file, or have poll(2) watch more than one. An operator asks it."""
     seconds = 6
     pair.begin()
-    limits = {pid: resource.prlimit(pid, resource.RLIMIT_NOFILE) for pid in pair.processes("alpha")}
+    limits = {pid: limit_files(pid, 1) for pid in pair.processes("alpha")}
     before = pair.processor_time("alpha")
-    for pid, (_, hard) in limits.items():
-        resource.prlimit(pid, resource.RLIMIT_NOFILE, (1, hard))
     if pair.programs:
         pair.start("alpha", pair.programs / "baton", "status", "--runtime-directory", pair.folder("alpha"))
     time.sleep(seconds)
     share = (pair.processor_time("alpha") - before) / seconds
     for pid in set(limits) & set(pair.processes("alpha")):
-        resource.prlimit(pid, resource.RLIMIT_NOFILE, limits[pid])
+        limit_files(pid, limits[pid])
     time.sleep(3)
     pair.expect("no thread to spin", share < 0.25)
     pair.expect("no move", pair.client.moves() == 0 and pair.client.is_served_by("alpha"))
