@@ -106,10 +106,7 @@ package final class SocketServer: Sendable {
     let connections = ControlConnections(limits: limits, eventLoop: eventLoop)
     return ServerBootstrap(group: eventLoop)
       .serverChannelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture {
-          // Without it a daemon that runs out of descriptors would spin on accept.
-          try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler())
-        }
+        channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(AcceptPause()) }
       }
       // Reading only when the last request is answered is what bounds the memory of a connection.
       .childChannelOption(.autoRead, value: false)
