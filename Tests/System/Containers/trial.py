@@ -113,8 +113,8 @@ async def measure(pair: Pair, event: Event) -> Result:
     async with asyncio.TaskGroup() as group:
         tasks = [group.create_task(client.run()) for client in visitors + websockets]
         await asyncio.to_thread(wait_for, "all websockets", lambda: all(each.connection for each in websockets))
-        # Baton's master lists its connections once a second.
-        await asyncio.sleep(2)
+        # After a power failure only listed clients are reset, and a master on a busy machine lists them less often.
+        await asyncio.sleep(10 if event.strike == cut_power else 2)
         began = time.monotonic()
         await asyncio.to_thread(strike, pair, event)
         outages = {each.address: each.outage(began) for each in visitors}
