@@ -42,12 +42,18 @@ package final class SpeakerProcess {
   /// Is the speaker until the agent is gone. The process has given up its rights before.
   package static func run(stream: Int32, timer: Int32) {
     set_thread_name(name)
-    SpeakerProcess(agent: MessageStream(owning: stream), lease: LeaseTimer(owning: timer)).run()
+    // Only the helper that started a speaker can kill it, and the speaker outlives that helper. A false alarm costs
+    // nothing, since the sessions end anyway after so long without a lease.
+    let watchdog: Int32 = make_kill_timer()
+    SpeakerProcess(agent: MessageStream(owning: stream), lease: LeaseTimer(owning: timer)).run {
+      set_kill_timer(watchdog, linger.components.seconds)
+    }
   }
 
   /// Returns when the agent has said so, or is gone.
-  package func run() {
+  package func run(eachRound: () -> Void = {}) {
     while true {
+      eachRound()
       var polls: [pollfd] = [
         agent.interest, pollfd(fd: isLeased ? lease.descriptor : -1, events: Int16(POLLIN), revents: 0),
       ]

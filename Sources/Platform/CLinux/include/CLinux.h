@@ -117,6 +117,19 @@ static inline void hide_memory(void) { prctl(PR_SET_DUMPABLE, 0); }
 /// Has this process killed when the thread that started it ends, prctl(2), PR_SET_PDEATHSIG. A change of user cancels that.
 static inline void die_with_parent(void) { prctl(PR_SET_PDEATHSIG, SIGKILL); }
 
+/// Makes a timer that kills this process when it expires, even if the process is stopped. -1 with errno set.
+static inline int make_kill_timer(void) {
+  struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+  int timer;
+  return syscall(SYS_timer_create, CLOCK_MONOTONIC, &event, &timer) < 0 ? -1 : timer;
+}
+
+/// Has that timer expire so many seconds from now.
+static inline void set_kill_timer(int timer, int64_t seconds) {
+  struct itimerspec time = {.it_value = {.tv_sec = seconds}};
+  syscall(SYS_timer_settime, timer, 0, &time, NULL);
+}
+
 /// fork(2), which Swift does not offer. Only while there is one thread.
 static inline pid_t fork_process(void) { return fork(); }
 

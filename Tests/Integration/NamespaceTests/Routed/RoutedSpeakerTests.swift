@@ -35,6 +35,18 @@ struct RoutedSpeakerTests {
     }
   }
 
+  @Test("A speaker that hangs ends, although its helper is gone")
+  func orphan() throws {
+    try Cluster.settledInRoutedLab(Self.plan) { cluster in
+      let family = try #require(cluster.daemons[cluster.alpha]?.family)
+      let speaker = try #require(family.first { $0.name == "baton-speaker" })
+      let helper = try #require(family.first { $0.name == "baton-helper" })
+      [helper].kill()
+      [speaker].freeze()
+      try cluster.wait(for: "the speaker to end") { !speaker.isAlive }
+    }
+  }
+
   @Test("A link-local peer gets both families, from the configured source")
   func linkLocal() throws {
     try Cluster.inRoutedLab(Self.plan, router: nil) { cluster in
