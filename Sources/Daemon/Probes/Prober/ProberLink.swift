@@ -117,7 +117,7 @@ final class ProberLink {
       killedAt = now
     }
     let survives: Bool = killedAt.map { now - $0 > Self.longestKill } ?? false
-    let remedy: String = "kill baton-prober, and give a container the capability KILL"
+    let remedy: String = "if that lasts, kill baton-prober, and give a container the capability KILL"
     let cause: String = survives ? "the prober hangs and could not be killed; \(remedy)" : "the prober does not answer"
     problem = cause
     return cause
