@@ -18,7 +18,7 @@ extension ByteWriter {
     }
   }
 
-  private mutating func write(withFamilies addresses: [IPAddress]) {
+  mutating func write(withFamilies addresses: [IPAddress]) {
     for address in addresses {
       write(address.family.rawValue)
       write(address)

@@ -11,10 +11,7 @@ extension ByteWriter {
       writer.write(note.master.rawValue)
       writer.write(note.number)
       writer.write(UInt8(note.addresses.count))
-      for address in note.addresses {
-        writer.write(address.family.rawValue)
-        writer.write(address)
-      }
+      writer.write(withFamilies: note.addresses)
     }
   }
 }

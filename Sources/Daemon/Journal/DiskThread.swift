@@ -9,14 +9,14 @@ import System
 /// Runs jobs that use the disk, one after the other. Any thread may use it.
 package final class DiskThread: Sendable {
   private let order: WriteOrder
-  private let thread: NIOThreadPool = .single()
+  private let thread: NIOThreadPool = .started()
   private let replies: NIOThreadPool = DiskThread.sharedReplies
   /// When the running job began or last made progress; nil while there is none.
   private let busySince = Mutex<Instant?>(nil)
   /// Whether `finish` has waited in vain.
   private let isGivenUp = Atomic<Bool>(false)
 
-  private static let sharedReplies: NIOThreadPool = .single()
+  private static let sharedReplies: NIOThreadPool = .started()
 
   /// How long a disk may take before it counts as hanging.
   package static let patience: Duration = .seconds(3)
@@ -76,10 +76,10 @@ package final class DiskThread: Sendable {
 }
 
 extension NIOThreadPool {
-  /// A single thread that executes work serially.
-  fileprivate static func single() -> NIOThreadPool {
-    let thread = NIOThreadPool(numberOfThreads: 1)
-    thread.start()
-    return thread
+  /// A pool with one running thread. NIO aborts the process if it cannot start a thread, so no pool starts on first use.
+  package static func started() -> NIOThreadPool {
+    let pool = NIOThreadPool(numberOfThreads: 1)
+    pool.start()
+    return pool
   }
 }

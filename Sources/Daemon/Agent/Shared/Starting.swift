@@ -2,16 +2,6 @@
 
 import Base
 import NIOCore
-import NIOPosix
-
-extension NIOThreadPool {
-  /// A pool with one running thread. NIO aborts the process if it cannot start a thread, so no pool starts on first use.
-  static func started() -> NIOThreadPool {
-    let pool = NIOThreadPool(numberOfThreads: 1)
-    pool.start()
-    return pool
-  }
-}
 
 extension EventLoop {
   /// Calls `attempt` now, and again with a backoff until it returns true. Call it on this loop.

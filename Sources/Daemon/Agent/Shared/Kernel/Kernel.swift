@@ -5,6 +5,7 @@
 // A change that makes this host answer for a VIP is made only while the lease is valid, and taken back if it has run
 // out meanwhile: this process may have been stopped between any two instructions.
 
+import Journal
 import Base
 import Glibc
 import LinuxNetwork
