@@ -1,4 +1,4 @@
-// What the ledger of outages knows of one group.
+// The holder and the open outage of one group, as the ledger of outages records them.
 
 import Base
 import Health

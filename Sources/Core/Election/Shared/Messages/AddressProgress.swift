@@ -3,7 +3,7 @@
 
 import Base
 
-/// What the host reports of a change of addresses, besides its result.
+/// The progress that the host reports during a change of addresses.
 package enum AddressProgress: Hashable, Codable, Sendable {
   /// The first VIP of a removal was gone at this time. This comes before the removal's result.
   case removing(operation: UInt64, since: Instant)
