@@ -87,6 +87,9 @@ package struct HeartbeatCodec: Sendable {
     if let notice = heartbeat.replacement {
       writer.writeBlock(BlockType.replacement.rawValue) { $0.write(notice.kept) }
     }
+    if let interval = heartbeat.savedInterval {
+      writer.writeBlock(BlockType.savedInterval.rawValue) { $0.write(interval) }
+    }
     guard let arbiter = heartbeat.arbiter else { return }
     writer.writeBlock(BlockType.arbiter.rawValue) { value in
       value.write(arbiter.cluster)
@@ -196,6 +199,10 @@ package struct HeartbeatCodec: Sendable {
       }
       if block.type == BlockType.replacement.rawValue {
         heartbeat.replacement = block.value.readAddresses(mayBeEmpty: true).map { ReplacementNotice(kept: $0) }
+      }
+      if block.type == BlockType.savedInterval.rawValue {
+        guard let interval = block.value.read(UInt32.self) else { return nil }
+        heartbeat.savedInterval = interval
       }
       guard block.type == BlockType.group.rawValue else { continue }
       guard let record = block.value.readGroup() else { return nil }

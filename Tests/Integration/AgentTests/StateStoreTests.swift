@@ -111,9 +111,20 @@ struct StateStoreTests {
   }
 
   @Test func `a longer interval is written at once, since a lease is about to grow`() {
-    store.keepInterval(.seconds(2))
+    store.keepInterval(.seconds(2)) {}
     loop.run()
     #expect(written.all.last?.longestIntervalMicroseconds == 2_000_000)
+  }
+
+  @Test func `an interval is reported as saved only when a write of it has succeeded`() {
+    let saved = Collector<Int64?>()
+    isFull.take(true)
+    store.keepInterval(.seconds(2)) { [written] in saved.take(written.all.last?.longestIntervalMicroseconds) }
+    loop.advanceTime(by: StateStore.retryDelay)
+    #expect(saved.all.isEmpty)
+    isFull.take(false)
+    loop.advanceTime(by: StateStore.retryDelay)
+    #expect(saved.all == [2_000_000])
   }
 
   @Test func `the terms of thousands of groups that move in turns are written once`() {

@@ -168,7 +168,7 @@ struct NodeTests {
   func longerIntervalElsewhere() throws {
     var node = try LoneNode(settings(), memory: Node.Memory(interval: .seconds(2)))
     #expect(node.handle(.reach(true, through: ["eth0"])) == [], "an agent says so before the start")
-    #expect(!kinds(node.handle(.start)).contains("keepInterval"), "it is kept already")
+    #expect(node.handle(.start).contains(.keepInterval(.seconds(2))))
     #expect(node.node.context(at: node.now).listeningTime == Timing(interval: .seconds(2)).detectionTime())
     #expect(node.run(for: .seconds(10)).contains(.keepInterval(.milliseconds(100))))
     #expect(node.node.context(at: node.now).listeningTime == Timing(interval: .milliseconds(100)).detectionTime())

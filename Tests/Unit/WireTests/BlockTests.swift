@@ -325,7 +325,10 @@ func `doubts about a service share one block`(flags: UInt8) throws {
 
 @Test func `the reader of a group skips only the blocks that belong outside it`() {
   let skipped = BlockType.allCases.filter { (try? read(block(1, plain + block($0.rawValue, [])))) == [plainRecord()] }
-  #expect(Set(skipped) == [.arbiter, .host, .outage, .uncertain, .link, .standing, .replacement, .serverDrain, .reach])
+  let outside: Set<BlockType> = [
+    .arbiter, .host, .outage, .uncertain, .link, .standing, .replacement, .serverDrain, .reach, .savedInterval,
+  ]
+  #expect(Set(skipped) == outside)
 }
 
 @Test(arguments: [59, 72] as [UInt8]) func `fullness and a lack of evidence are empty blocks`(type: UInt8) throws {

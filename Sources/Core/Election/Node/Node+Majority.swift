@@ -4,6 +4,8 @@
 // datagram does not cost the lease.
 
 import Base
+import Heartbeats
+import Settings
 
 extension Node {
   /// The node-wide facts that groups need for voting; nil if the cluster has no quorum and at most two nodes.
@@ -48,7 +50,7 @@ extension Node {
       counters.contains(.needsGrants) ? grantedUntil(at: turn.now).map { min($0, lease.ends ?? $0) } : lease.ends
     guard let end = end ?? (isNew ? turn.now : nil), lease.quorumEnds.map({ $0 < end }) ?? true else { return }
     lease.renew(.quorum, until: end)
-    if isNew || end >= quorumState.sentAt + leaseTiming.heldLease { quorumState.askAt = nil }
+    if isNew || end >= quorumState.sentAt + voteLease.heldLease { quorumState.askAt = nil }
     turn.outbox.effects.append(isNew ? .beginLease(.quorum, until: end) : .renewLease(.quorum, until: end))
   }
 
@@ -87,7 +89,7 @@ extension Node {
     var missing = (needed ?? settings.majority) - (support.nodes.contains(settings.here) ? 1 : 0)
     for hearer in hearers where support.nodes.contains(hearer.node) {
       missing -= 1
-      if missing == 0 { return hearer.heardUs + leaseTiming.heldLease }
+      if missing == 0 { return hearer.voteEnds }
     }
     return nil
   }
@@ -101,14 +103,30 @@ extension Node {
     if support.nodes.contains(settings.here) { return end }
     // A node that has just started may not vote, even for itself, so it needs a peer's vote beside the arbiter's.
     let other = hearers.first { support.nodes.contains($0.node) }
-    return other.map { min($0.heardUs + leaseTiming.heldLease, end) }
+    return other.map { min($0.voteEnds, end) }
   }
 
-  private typealias Hearer = (node: Int, heardUs: Instant)
+  private typealias Hearer = (node: Int, voteEnds: Instant)
 
-  /// The voting peers, each with the time of the last heartbeat from this node that it acknowledged, newest first.
+  /// The voting peers, each with the end of its last vote, latest first.
   private var hearers: [Hearer] {
-    sessions.compactMap { session in session.heardUs.map { (session.node, $0) } }.sorted { $0.heardUs > $1.heardUs }
+    let lease: Timing = voteLease
+    return sessions.compactMap { session in voteEnds(of: session, under: lease).map { (session.node, $0) } }
+      .sorted { $0.voteEnds > $1.voteEnds }
+  }
+
+  /// The time spans of a vote. After a crash, a voter abstains only for the timeout that it has saved. That limits all
+  /// votes, or the others would extend the quorum lease beyond this voter's, which then could not elect another group.
+  private var voteLease: Timing {
+    let saved: Duration? = sessions.lazy.compactMap { $0.isAlive ? $0.report?.savedInterval : nil }.min()
+    return Timing(interval: min(saved ?? leaseTiming.interval, leaseTiming.interval))
+  }
+
+  /// Returns when a peer's vote ends, counted from the sending of the last heartbeat that it acknowledged as a voter.
+  private func voteEnds(of session: PeerSession, under lease: Timing) -> Instant? {
+    // A dead voter no longer limits the others' votes, but its own last one must not grow.
+    let limit = Timing(interval: min(session.report?.savedInterval ?? lease.interval, lease.interval))
+    return session.heardUs.map { $0 + limit.heldLease }
   }
 
   /// Updates, for each quorum group, whether all voters know that the group needs their votes.
@@ -150,7 +168,7 @@ extension Node {
   /// Releases the groups that have lost their majority, just before they would make the shared quorum lease expire for
   /// the other groups too. A group can lose its majority alone if the voters' configurations lack it.
   private mutating func dropUnsupported(_ turn: inout Turn) {
-    guard let end = lease.quorumEnds, end - turn.now <= max(retryPause * 2, leaseTiming.heldLease / 8) else { return }
+    guard let end = lease.quorumEnds, end - turn.now <= max(retryPause * 2, voteLease.heldLease / 8) else { return }
     let (supports, hearers) = (counters.tally.supports, hearers)
     let ending = supports.filter { grantedUntil($0, hearers) ?? end <= end }
     guard ending.count < supports.count else { return }
@@ -166,7 +184,7 @@ extension Node {
   /// - Parameter support: The group's votes, if the reason concerns one group.
   func noMajority(at now: Instant, _ support: Support? = nil) -> Reason {
     let missing = sessions.filter {
-      ($0.heardUs ?? .init(nanoseconds: 0)) + leaseTiming.heldLease <= now || support?.nodes.contains($0.node) == false
+      voteEnds(of: $0, under: voteLease) ?? now <= now || support?.nodes.contains($0.node) == false
     }
     let names = (missing.map(\.node) + (quorumState.hasOtherVoters(settingsIndex.members) ? [settings.here] : [])).map {
       settingsIndex.members.names[$0]
@@ -219,7 +237,7 @@ extension Node {
     // failover.
     let latency: Duration = min(quorumState.arbiter.latency, timing.interval)
     return VoteTiming(
-      timing: leaseTiming,
+      timing: voteLease,
       interval: sendingInterval,
       shortestInterval: reportingTime * 4,
       roundTrip: sessions.reduce(.zero) { $1.isAlive ? max($0, $1.longestRoundTrip) : $0 },

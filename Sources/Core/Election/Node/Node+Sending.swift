@@ -186,6 +186,8 @@ extension Node {
     heartbeat.arbiter = quorumState.arbiter.store?.identity
     heartbeat.host = hostRecord(at: now)
     heartbeat.standing = files.standing(towards: sessions[index].id)
+    let saved: Duration = schedule.intervals.saved
+    if saved < sessions[index].timing.interval { heartbeat.savedInterval = UInt32(clamping: saved.nanoseconds / 1000) }
     return heartbeat
   }
 

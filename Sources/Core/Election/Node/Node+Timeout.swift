@@ -151,9 +151,18 @@ extension Node {
   /// it to wait out the lease of a peer that died in the meantime.
   mutating func keepInterval(_ turn: inout Turn) {
     let longest = longestInterval(at: turn.now)
-    guard longest != schedule.intervals.kept else { return }
-    schedule.intervals.kept = longest
+    guard schedule.intervals.keep(longest) else { return }
     // The effect goes first, so that the write starts before the acknowledgement that lets a peer lengthen its lease.
     turn.outbox.effects.insert(.keepInterval(longest), at: 0)
+  }
+
+  /// Tells the peers at once that this node's votes count for longer, since a witness's next heartbeat may be far off.
+  mutating func noteKeptInterval(_ turn: inout Turn) {
+    let former: Duration = schedule.intervals.saved
+    schedule.intervals.noteFinishedWrite()
+    guard schedule.intervals.saved > former, settingsIndex.hasQuorum else { return }
+    for session in sessions where session.isAlive && session.timing.interval > former {
+      sendEmpty(to: session.node, &turn)
+    }
   }
 }

@@ -232,6 +232,7 @@ package struct Node: Hashable, Codable, Sendable {
     case .endManualHandover(let id): update(id, &turn) { $0.endManualHandover(&$1) }
     case .drill(let end): noteDrill(until: end, &turn)
     case .framesCounted(let count, let all): noteFrames(count, anywhere: all, at: turn.now)
+    case .intervalKept: noteKeptInterval(&turn)
     case .maintenance(let on, let until): setMaintenance(on, until: until, &turn)
     case .reconfigure(let settings, let fingerprint): reconfigure(settings, under: fingerprint, &turn)
     case .host(let news):

@@ -107,6 +107,8 @@ package enum BlockType: UInt8, CaseIterable, Sendable {
   case removal = 86
   /// A message about the check of VIPs. In a heartbeat, as often as needed.
   case reach = 91
+  /// The sender has not saved the receiver's interval yet. In a heartbeat.
+  case savedInterval = 96
 
   /// Stands for the type in a set of types.
   package var bit: UInt128 { 1 << rawValue }

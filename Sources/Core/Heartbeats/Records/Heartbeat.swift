@@ -51,6 +51,9 @@ package struct Heartbeat: Hashable, Codable, Sendable {
   package var links: [LinkNote] = []
   package var standing: FileStanding?
   package var replacement: ReplacementNotice?
+  /// The longest interval that the sender would allow for after a crash, in microseconds; nil if that covers the
+  /// receiver's.
+  package var savedInterval: UInt32?
 
   package init(
     cluster: UInt64,

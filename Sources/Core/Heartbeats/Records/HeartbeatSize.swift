@@ -16,9 +16,12 @@ extension Heartbeat {
   private static let arbiterSize: Int = 3 + 16
 
   /// The bytes that the node-wide blocks take, which are not available for group records.
-  package var reservedSize: Int { (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0) + standingSize }
+  package var reservedSize: Int {
+    (arbiter == nil ? 0 : Self.arbiterSize) + (host?.encodedSize ?? 0) + standingSize + savedIntervalSize
+  }
 
   private var standingSize: Int { standing == nil ? 0 : FileStanding.encodedSize }
+  private var savedIntervalSize: Int { savedInterval == nil ? 0 : 3 + 4 }
 
   /// The size of the encoded datagram in bytes.
   package var encodedSize: Int {

@@ -11,6 +11,8 @@ package struct PeerReport: Hashable, Codable, Sendable {
   package let arbiter: StoreIdentity?
   /// The peer's report on its host; nil if its heartbeat had none.
   package let host: HostRecord?
+  /// The longest interval that the peer would allow for after a crash; nil if that covers this node's.
+  package let savedInterval: Duration?
   /// When the peer's maintenance expires, on the local clock.
   package let maintenanceEnd: Instant?
   /// Since when the peer has said that it does not hear us; nil while it does.
@@ -26,6 +28,7 @@ package struct PeerReport: Hashable, Codable, Sendable {
     fingerprint = heartbeat.fingerprint
     arbiter = heartbeat.arbiter
     host = heartbeat.host
+    savedInterval = heartbeat.savedInterval.map { .microseconds($0) }
     // The end of maintenance is converted to the local clock only once, so that it does not jitter with network delay.
     let end: Instant? = heartbeat.host?.maintenanceEnd
     let known: Instant? = former?.host?.maintenanceEnd == end ? former?.maintenanceEnd : nil

@@ -70,7 +70,8 @@ final class NodeEffects: EffectHandler {
       return host?.carryOut(effect, for: driver)
     case .keepRole(let group, let memory): services.store.keepRole(memory, of: group)
     case .keepTerm(let group, let term): services.store.keepTerm(term, of: group)
-    case .keepInterval(let interval): services.store.keepInterval(interval)
+    case .keepInterval(let interval):
+      services.store.keepInterval(interval) { [bound = driver.bound] in bound.execute { $0.handle(.intervalKept) } }
     case .keepFiles(let history): services.store.keepFiles(history)
     case .keepVoters(let names): services.store.keepVoters(names)
     case .keepMaintenance(let on, let until):

@@ -59,8 +59,8 @@ final class Services: Sendable {
   private let threads: ServiceThreads
   let flights: FlightFiles
 
-  /// How long a stop waits for the disk. It outlasts any adaptive timeout that could not be saved, and so any vote.
-  private static let diskTimeout: Duration = AdaptiveTimeout.longest + .seconds(2)
+  /// How long a stop waits for the disk.
+  private static let diskTimeout: Duration = .seconds(5)
 
   /// - Parameters:
   ///   - state: The state file of the previous incarnation.

@@ -164,7 +164,7 @@ extension StateFile {
     }
     var file: StateFile = usable(in: directory, logger)
     guard isBehind || refusesWrites(directory) else { return file }
-    // That agent may have acknowledged a longer timeout than the file has, and a vote binds for as long.
+    // That agent may have acknowledged a longer timeout than the file has, and a dead master may still hold such a lease.
     let longest: Duration = Timing(interval: .zero, timeout: AdaptiveTimeout.longest).interval
     file.longestIntervalMicroseconds = max(file.longestIntervalMicroseconds ?? 0, longest.nanoseconds / 1000)
     return file

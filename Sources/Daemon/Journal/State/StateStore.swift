@@ -18,6 +18,8 @@ package final class StateStore: Sendable {
     var isChanged = false
     /// The names of all groups, including removed ones, since a term may be reported after its group was removed.
     var groups: [WireID: String] = [:]
+    /// The callers that wait for the next write to succeed.
+    var waiting: [@Sendable () -> Void] = []
   }
 
   private let eventLoop: any EventLoop
@@ -107,11 +109,12 @@ package final class StateStore: Sendable {
     keep(record.map { StoredHandoverOnlyList($0) }, of: group, in: \.handoverOnly, at: .afterMoves)
   }
 
-  /// Stores the longest heartbeat interval of any node. It is written at once, because that node's lease is about to
-  /// grow.
-  package func keepInterval(_ interval: Duration) {
+  /// Stores the longest heartbeat interval of any node, and calls `didSave` on some thread when it is on the disk. It is
+  /// written at once, because that node's lease is about to grow.
+  package func keepInterval(_ interval: Duration, didSave: @escaping @Sendable () -> Void) {
     change(at: .now) { state in
       state.file.longestIntervalMicroseconds = interval.nanoseconds / 1000
+      state.waiting.append(didSave)
       return true
     }
   }
@@ -202,9 +205,12 @@ package final class StateStore: Sendable {
     state.value.isChanged = false
     let entries: [String: LastServed.Entry] = state.value.lastServed.entries
     state.value.file.lastServed = entries.isEmpty ? nil : entries
+    let waiting: [@Sendable () -> Void] = exchange(&state.value.waiting, with: [])
     write(state.value.file) { [self] isWritten in
+      for didSave in waiting where isWritten { didSave() }
       guard !isWritten else { return }
       eventLoop.execute { [self] in
+        state.value.waiting += waiting
         state.value.isChanged = true
         retry.schedule { [self] in writeIfChanged() }
       }

@@ -146,7 +146,10 @@ extension World {
     case .keepTerm(let group, let term): hosts[host].terms[group] = term
     case .keepOwner(let group, let record): hosts[host].owners[group] = record
     case .keepSharedFailures(let group, let names): hosts[host].sharedFailures[group] = names
-    case .keepInterval(let interval): hosts[host].longestInterval = interval
+    case .keepInterval(let interval):
+      hosts[host].longestInterval = interval
+      guard let incarnation = hosts[host].agent?.incarnation else { return }
+      schedule(.input(.intervalKept, host: host, incarnation: incarnation), in: .milliseconds(2))
     case .keepFiles(let history): hosts[host].files = history
     case .keepVoters(let names): hosts[host].voters = Set(names)
     case .keepMaintenance(let on, let until): hosts[host].maintenance = Maintenance(isOn: on, until: until)

@@ -20,6 +20,8 @@ struct SmallCluster {
     var forwardingFailure: String?
     var answersForwarding: Bool = true
     var isDown: Bool = false
+    /// Its writes do not finish while this is not nil, and are counted here.
+    var hangingWrites: Int?
     /// It runs, and no heartbeat gets to it or from it.
     var isCut: Bool = false
     /// It sends nothing, or receives nothing.
@@ -167,6 +169,9 @@ struct SmallCluster {
       let answers: [LinkAnswer] = questions.compactMap { lan?.answer($0, of: host, in: self) }
       network = lan
       inputs.append((host, .linksAnswered(answers)))
+    case .keepInterval:
+      if hosts[host].hangingWrites == nil { inputs.append((host, .intervalKept)) }
+      hosts[host].hangingWrites? += 1
     case .countFrames:
       if !hosts[host].isCut, !hosts[host].isDeaf { hosts[host].frames += 1 }
       let elsewhere = hosts[host].hasSecondNetwork ? UInt64(now.nanoseconds) : 0

@@ -12,8 +12,12 @@ struct Intervals: Hashable, Codable, Sendable {
   var adaptive = AdaptiveTimeout()
   /// The longer interval that the agent's previous run saved, if there was one.
   private(set) var former: Former?
-  /// The interval that is saved in the state file for the agent's next run.
-  var kept: Duration?
+  /// The interval that the state file is to have for the agent's next run.
+  private var kept: Duration?
+  /// The interval that the agent's next run will allow for, whichever of the unfinished writes reach the disk. At first
+  /// that is the configured one.
+  private(set) var saved: Duration
+  private var unfinishedWrites: Int = 0
 
   /// The peers' longest heartbeat interval as saved by the agent's previous run, and how long it must be allowed for.
   struct Former: Hashable, Codable, Sendable {
@@ -30,13 +34,27 @@ struct Intervals: Hashable, Codable, Sendable {
     }
   }
 
-  init(_ interval: Duration, kept: Duration?) { (own, self.kept) = (OwnInterval(interval), kept) }
+  init(_ interval: Duration, kept: Duration?) { (own, self.kept, saved) = (OwnInterval(interval), kept, interval) }
 
   /// Resets the intervals at startup, and allows for a longer interval if the agent's previous run saved one.
   mutating func start(_ interval: Duration, at now: Instant) {
     own = OwnInterval(interval)
     adaptive.excuseStalls(after: now)
-    guard let kept, kept > interval, ClusterSettings.intervalRange.contains(kept) else { return }
+    // The interval is written anew, because a write of the previous run may still replace the file that was read.
+    guard let kept = kept.take(), kept > interval, ClusterSettings.intervalRange.contains(kept) else { return }
     former = Former(interval: kept, until: now + Timing(interval: kept).detectionTime())
+  }
+
+  /// Notes the interval that the state file is to have, and returns whether that needs a write.
+  mutating func keep(_ interval: Duration) -> Bool {
+    guard exchange(&kept, with: interval) != interval else { return false }
+    saved = min(saved, interval)
+    unfinishedWrites += 1
+    return true
+  }
+
+  mutating func noteFinishedWrite() {
+    unfinishedWrites -= 1
+    if unfinishedWrites == 0, let kept { saved = kept }
   }
 }

@@ -115,7 +115,8 @@ package enum Effect: Hashable, Sendable {
   case keepHandoverOnly(group: WireID, HandoverOnlyRecord?)
   /// Save in the state file whether the node is in maintenance, and until when.
   case keepMaintenance(on: Bool, until: Instant?)
-  /// Save in the state file the longest heartbeat interval that any node is known to base its lease on.
+  /// Save in the state file the longest heartbeat interval that any node is known to base its lease on. It is answered
+  /// by `Input.intervalKept`.
   case keepInterval(Duration)
   /// Save in the state file the names of the voting nodes, on which all nodes agree.
   case keepVoters([String])

@@ -84,6 +84,8 @@ package enum Input: Hashable, Codable, Sendable {
   case drill(until: Instant?)
   /// The result of `Effect.countFrames`. Nil if the kernel could not provide the count.
   case framesCounted(UInt64?, anywhere: UInt64?)
+  /// The write for one `Effect.keepInterval` has reached the disk.
+  case intervalKept
   /// The operator turns maintenance on or off. With a nil `until`, maintenance has no time limit.
   case maintenance(on: Bool, until: Instant?)
   /// The configuration was reloaded; the cluster, the nodes' names and this node's identity are unchanged. The caller
