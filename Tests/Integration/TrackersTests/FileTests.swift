@@ -1,5 +1,6 @@
 // Files are written, renamed and removed, and the client is told without asking.
 
+import FoundationEssentials
 import Glibc
 import Health
 import Testbed
@@ -81,6 +82,31 @@ extension TrackerTests {
       directory.remove("w")
       try waitUntil("the file is told to be gone") { sightings.all.last?.outcome.isSuccess == true }
       try sightings.stop()
+      try stage.end()
+    }
+
+    @Test func allFilesShareOneInotifyInstance() throws {
+      func instances() throws -> Int {
+        try FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd").count { name in
+          // Another descriptor may have been closed since the listing.
+          (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/fd/\(name)")) == "anon_inode:inotify"
+        }
+      }
+      let before = try instances()
+      let other = try Directory()
+      let paths = ["\(directory.path)/a", "\(directory.path)/b", "\(other.path)/a"]
+      let all = try paths.map { try stage.watch(.file(FileWatch(path: $0, rule: .weight))) }
+      for sightings in all { #expect(try sightings.next().weight == 0) }
+      #expect(try instances() == before + 1)
+      // The watch on the directory must outlive one of its two probes.
+      try all[0].stop()
+      try directory.replace("b", by: "7")
+      #expect(try all[1].next().weight == 7)
+      try other.replace("a", by: "9")
+      #expect(try all[2].next().weight == 9)
+      #expect(all[1].all.count == 2)
+      for sightings in all.dropFirst() { try sightings.stop() }
+      try waitUntil("the instance is closed") { try instances() == before }
       try stage.end()
     }
 
