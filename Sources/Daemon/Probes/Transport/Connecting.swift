@@ -26,9 +26,13 @@ enum Connecting {
   ) {
     let configure = NIOLoopBound(configure, eventLoop: loop)
     do {
-      let bootstrap = bootstrap(on: loop, timeout: timeout, to: target)
+      let bootstrap = ClientBootstrap(group: loop)
+        .connectTimeout(timeout)
         .channelInitializer { channel in
-          channel.eventLoop.makeCompletedFuture { try configure.value(channel.pipeline.syncOperations) }
+          channel.eventLoop.makeCompletedFuture {
+            try setOptions(of: channel, to: target, timeout: timeout)
+            try configure.value(channel.pipeline.syncOperations)
+          }
         }
       let connection =
         if let socket = try socketByHelper(target) {
@@ -62,24 +66,23 @@ enum Connecting {
     channel.pipeline.syncOperations.writeAndFlush(data, promise: sent)
   }
 
-  /// Returns a bootstrap with a small receive buffer. For TCP it disables Nagle's algorithm, and sets keepalive and
-  /// TCP_USER_TIMEOUT so that an unresponsive peer is dropped after about `timeout` (tcp(7)).
-  private static func bootstrap(on loop: any EventLoop, timeout: TimeAmount, to target: Target) -> ClientBootstrap {
-    let bootstrap = ClientBootstrap(group: loop)
-      .connectTimeout(timeout)
-      .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: receiveBufferSize))
-    guard case .endpoint = target else { return bootstrap }
+  /// Sets a small receive buffer, and for TCP sets keepalive and TCP_USER_TIMEOUT so that an unresponsive peer is dropped
+  /// after about `timeout` (tcp(7)). The bootstrap would make a chain of futures for that, which costs several times as
+  /// much as the system calls.
+  private static func setOptions(of channel: any Channel, to target: Target, timeout: TimeAmount) throws {
+    guard let options: any NIOSynchronousChannelOptions = channel.syncOptions else {
+      throw ChannelError.operationUnsupported
+    }
+    try options.setOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: receiveBufferSize))
+    guard case .endpoint = target else { return }
     let milliseconds = min(max(timeout.nanoseconds / 1_000_000, 1), Int64(CInt.max))
     // TCP_KEEPIDLE and TCP_KEEPINTVL take whole seconds, at most 32767.
     let seconds = min((milliseconds + 999) / 1000, 32_767)
-    return
-      bootstrap
-      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-      .channelOption(.socketOption(.so_keepalive), value: 1)
-      .channelOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: .init(seconds))
-      .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: .init(seconds))
-      .channelOption(.tcpOption(.init(rawValue: TCP_KEEPCNT)), value: 2)
-      .channelOption(.tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: .init(milliseconds))
+    try options.setOption(.socketOption(.so_keepalive), value: 1)
+    try options.setOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: .init(seconds))
+    try options.setOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: .init(seconds))
+    try options.setOption(.tcpOption(.init(rawValue: TCP_KEEPCNT)), value: 2)
+    try options.setOption(.tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: .init(milliseconds))
   }
 
   static func socketAddress(_ target: Target) throws -> SocketAddress {
