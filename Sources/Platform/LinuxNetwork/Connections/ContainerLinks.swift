@@ -8,19 +8,28 @@ import System
 package struct ContainerLinks {
   private let indices: Set<Int32>
 
-  /// - Parameter shared: Interfaces that other nodes are on as well, whatever their kind: this host may itself be a container.
-  package init(except shared: Set<String>) throws(SystemError) {
-    self.init(among: try Link.all(), except: shared)
+  /// Links that other nodes are on as well are left out, whatever their kind: this host may itself be a container.
+  ///
+  /// - Parameters:
+  ///   - shared: The names of such links.
+  ///   - nodeAddresses: This node's addresses, whose links are shared too.
+  package init(except shared: Set<String>, nodeAddresses: [IPAddress] = []) throws(SystemError) {
+    self.init(among: try Link.all(), except: shared, nodeAddresses: nodeAddresses)
   }
 
-  init(among links: [Link], except shared: Set<String>) {
+  init(among links: [Link], except shared: Set<String>, nodeAddresses: [IPAddress] = []) {
     let pairs: [String?] = ["veth", "netkit"]
     let withUplink = Set<Int32>(links.filter { !pairs.contains($0.kind) && $0.kind != "tun" }.compactMap(\.master))
     // A tun without a bridge is most often a VPN.
     let local: [Link] = links.filter {
       $0.kind == "bridge" ? !withUplink.contains($0.index) : pairs.contains($0.kind)
     }
-    indices = Set(local.map(\.index)).subtracting(shared.map { Int32(bitPattern: if_nametoindex($0)) })
+    var found = Set<Int32>(local.map(\.index))
+    if !found.isEmpty { found.subtract(shared.map { Int32(bitPattern: if_nametoindex($0)) }) }
+    if !found.isEmpty, !nodeAddresses.isEmpty {
+      found.subtract(InstalledAddress.all { nodeAddresses.contains($0.address) }.map(\.interfaceIndex))
+    }
+    indices = found
   }
 
   func contains(_ index: Int32) -> Bool { indices.contains(index) }

@@ -38,10 +38,8 @@ package struct PublishedPortCheck {
   /// Looks at the calling thread's network namespace. Nil without containers, and if the rules cannot be read.
   package init?(_ settings: ClusterSettings) {
     guard let links = try? Link.all() else { return nil }
-    let present: [InstalledAddress] = (try? InstalledAddress.reachable()) ?? []
-    let own: [String] = present.filter { settings.node.boundAddresses.contains($0.address) }.map(\.interface)
-    let shared = Set<String>(own + settings.ownGroups.flatMap(\.virtualAddresses).map(\.interface))
-    let local = ContainerLinks(among: links, except: shared)
+    let shared = Set<String>(settings.ownGroups.flatMap(\.virtualAddresses).map(\.interface))
+    let local = ContainerLinks(among: links, except: shared, nodeAddresses: settings.node.boundAddresses)
     let containerLinks: [Link] = links.filter { local.contains($0.index) }
     guard !containerLinks.isEmpty, let filter = try? PacketFilter() else { return nil }
     self.settings = settings

@@ -80,8 +80,10 @@ struct ConntrackChores: Equatable, Sendable {
     let targets = Set<IPAddress>(stale.filter(\.isDestinationTranslated).map(\.replySource))
     if !targets.isEmpty {
       // Flows NATed to another host are kept: they still work, and conntrackd would delete them on the new master too.
-      let homes: [String] = present.filter { settings.node.boundAddresses.contains($0.address) }.map(\.interface)
-      let links = try ContainerLinks(except: Set<String>(vips.map(\.interface) + homes))
+      let links = try ContainerLinks(
+        except: Set<String>(vips.map(\.interface)),
+        nodeAddresses: settings.node.boundAddresses
+      )
       let local: Set<IPAddress> = targets.filter(links.leadsToThisHost)
       stale.removeAll { $0.isDestinationTranslated && !local.contains($0.replySource) }
     }

@@ -58,7 +58,7 @@ final class LocalClients {
     if let cached { return cached }
     let present: [InstalledAddress] = (try? InstalledAddress.reachable()) ?? []
     var network = Network(own: Set(present.map(\.address)))
-    if let links = try? translations.containerLinks(present) {
+    if let links = try? translations.containerLinks() {
       (network.subnets, network.hasContainers) = (links.subnets(among: present), !links.isEmpty)
     }
     cached = network

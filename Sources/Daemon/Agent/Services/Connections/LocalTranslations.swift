@@ -80,10 +80,9 @@ final class LocalTranslations {
     return sockets
   }
 
-  /// Returns the links that lead only to local containers, given this host's addresses.
-  func containerLinks(_ present: [InstalledAddress]) throws(SystemError) -> ContainerLinks {
-    let own: [String] = present.filter { shared.addresses.contains($0.address) }.map(\.interface)
-    return try ContainerLinks(except: shared.interfaces.union(own))
+  /// Returns the links that lead only to local containers.
+  func containerLinks() throws(SystemError) -> ContainerLinks {
+    try ContainerLinks(except: shared.interfaces, nodeAddresses: shared.addresses)
   }
 
   /// - Parameter vips: They count as local targets, though they have no route once they are released.
@@ -93,8 +92,7 @@ final class LocalTranslations {
       verdicts.isLocal[$0] == nil
     }
     if !unknown.isEmpty {
-      // getifaddrs(3) would give a VIP's label in place of its interface.
-      let links: ContainerLinks = try containerLinks((try? InstalledAddress.reachable()) ?? [])
+      let links: ContainerLinks = try containerLinks()
       for target in unknown { verdicts.isLocal[target] = links.leadsToThisHost(target) }
     }
     return translations.filter { vips.contains($0.target) || verdicts.isLocal[$0.target] == true }.map(\.connection)

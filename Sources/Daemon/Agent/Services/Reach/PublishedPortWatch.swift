@@ -7,6 +7,7 @@ import Heartbeats
 import Journal
 import LinuxNetwork
 import NIOCore
+import NIOPosix
 import Settings
 import System
 
@@ -14,6 +15,8 @@ import System
 final class PublishedPortWatch: HostService {
   weak var messenger: (any ReachMessenger)?
   private let journal: JournalService
+  /// A large rule set takes long to read.
+  private let thread: NIOThreadPool = .started()
   /// The first such VIP of each group, by the group's name.
   private var vips: [String: IPAddress] = [:]
   /// Nil while a round runs.
@@ -51,16 +54,15 @@ final class PublishedPortWatch: HostService {
     dueAt = nil
     let settings: ClusterSettings = driver.settings
     let served: [() -> Void] = exchange(&waiting, with: [])
-    let finish: ([UnforwardedPort]?, Duration) -> Void = { [self] found, cost in
+    let finish: ([UnforwardedPort], Duration) -> Void = { [self] found, cost in
       // The routine rounds take about 2 % of a core at most.
       dueAt = BootClock.now + min(cost * 50, Self.longestPause)
-      if let found { take(found, driver) } else { publish(cleared: [], driver) }
+      take(found, driver)
       for completion in served { completion() }
       if dueAt != nil, !waiting.isEmpty { beginRound(driver) }
     }
     let bound = NIOLoopBound(finish, eventLoop: driver.eventLoop)
-    // A large rule set takes long to read.
-    let hasThread: Bool = SideThread.start {
+    thread.submit { _ in
       SideThread.leaveRealtime()
       let start: Duration = Self.threadTime
       // DNAT needs connection tracking, which also tracks the heartbeats.
@@ -68,7 +70,6 @@ final class PublishedPortWatch: HostService {
       let cost: Duration = Self.threadTime - start
       bound.eventLoop.execute { bound.value(found, cost) }
     }
-    if !hasThread { finish(nil, .zero) }
   }
 
   /// The CPU time of the calling thread. Elapsed time would put the next round off on a host that is merely busy.
