@@ -28,6 +28,15 @@ extension ClusterSettings {
     }
   }
 
+  /// The probes that this node runs: one of each set of identical questions.
+  package var distinctProbes: [ProbeSpecification] {
+    var seen: Set<ProbeIdentity> = []
+    return questions.compactMap { (question: ProbeQuestion) -> ProbeSpecification? in
+      let identity = ProbeIdentity(question.specification, isLocal: question.node == nil && question.server == nil)
+      return seen.insert(identity).inserted ? question.specification : nil
+    }
+  }
+
   private func questions(about service: ServiceSpecification, in group: GroupSettings) -> [ProbeQuestion] {
     service.servers.compactMap { server in
       server.probe.map { ProbeQuestion(group: group.name, server: server.server.endpoint, specification: $0) }

@@ -27,6 +27,9 @@ package struct ProbeKey: Hashable, Sendable, CustomStringConvertible {
     self.server = server
   }
 
+  /// Whether it probes this node's own service.
+  var isLocal: Bool { node == nil && server == nil }
+
   /// For example `group/probe`, `group/probe on beta` or `group/service on 10.0.0.11:80`.
   package var description: String {
     "\(group)/\(probe)" + ((node ?? server?.description).map { " on \($0)" } ?? "")
@@ -41,7 +44,8 @@ package final class ProbeRunner: Sendable {
 
   private let group: MultiThreadedEventLoopGroup
   private let loop: any EventLoop
-  private let probes: NIOLoopBoundBox<[ProbeKey: ScheduledProbe]>
+  private let probes: NIOLoopBoundBox<[ProbeIdentity: ScheduledProbe]>
+  private let probesByKey: NIOLoopBoundBox<[ProbeKey: ScheduledProbe]>
   private let services: NIOLoopBoundBox<[Endpoint?: ServiceObserver]>
   private let watching: WatchClients
   private let prober: NIOLoopBoundBox<ProberLink?>
@@ -66,6 +70,7 @@ package final class ProbeRunner: Sendable {
     group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     loop = group.next()
     probes = .makeBoxSendingValue([:], eventLoop: loop)
+    probesByKey = .makeBoxSendingValue([:], eventLoop: loop)
     services = .makeBoxSendingValue([:], eventLoop: loop)
     self.watching = watching
     prober = .makeBoxSendingValue(nil, eventLoop: loop)
@@ -99,9 +104,9 @@ package final class ProbeRunner: Sendable {
     }
   }
 
-  /// Sets the running probes. A probe with unchanged request and schedule keeps its connection; a new or changed one
-  /// runs at once; the rest stop, and report nothing once the runner's thread has applied the change. Must not be
-  /// called after `stop`.
+  /// Sets the running probes, of which identical ones share their attempts. A probe with unchanged request and schedule
+  /// keeps its connection; a new or changed one runs at once; the rest stop, and report nothing once the runner's thread
+  /// has applied the change. Must not be called after `stop`.
   ///
   /// - Parameters:
   ///   - vips: Each group's VIPs, on which a full service must have clients.
@@ -116,49 +121,49 @@ package final class ProbeRunner: Sendable {
     loop.execute { [self] in
       results.value.handOver()
       turns.value.setLimit(atOnce)
-      prober.value?.strictGroups = strictGroups
-      var next: [ProbeKey: ScheduledProbe] = [:]
+      var wanted: [ProbeIdentity: (specification: ProbeSpecification, keys: [ProbeKey])] = [:]
       for (key, specification) in specifications {
-        if let running = probes.value[key], running.runs(specification) { next[key] = running }
+        wanted[ProbeIdentity(specification, isLocal: key.isLocal), default: (specification, [])].keys.append(key)
       }
-      for (key, old) in probes.value where next[key] == nil { old.stop() }
+      for (identity, old) in probes.value where wanted[identity] == nil { old.stop() }
+      let former: [ProbeIdentity: ScheduledProbe] = exchange(&probes.value, with: [:])
+      probesByKey.value = [:]
       var added: [ScheduledProbe] = []
-      for (key, specification) in specifications where next[key] == nil {
-        let owner: String? = key.node == nil && key.server == nil ? key.group : nil
-        let probe = ScheduledProbe(specification, on: loop, turns: turns.value, luck: luck) {
-          [loop, watching, prober] take in
-          makeClient(
-            for: specification,
-            watching: watching,
-            by: prober.value,
-            ownedBy: owner,
-            on: loop,
-            report: take
-          )
-        } report: { [results] result in
-          results.value.add(result, of: key)
+      for (identity, (specification, keys)) in wanted {
+        let probe: ScheduledProbe = former[identity] ?? makeProbe(specification, for: keys, renewal: identity.renewal)
+        if former[identity] == nil { added.append(probe) } else { probe.serve(keys) }
+        probes.value[identity] = probe
+        for key in keys {
+          probesByKey.value[key] = probe
+          probe.subscribers[key]?.isStrict = key.isLocal && strictGroups.contains(key.group)
         }
-        next[key] = probe
-        added.append(probe)
       }
-      probes.value = next
       watchFullness(specifications, vips: vips)
       for probe in added { probe.start() }
+    }
+  }
+
+  private func makeProbe(_ specification: ProbeSpecification, for keys: [ProbeKey], renewal: Duration?)
+    -> ScheduledProbe
+  {
+    ScheduledProbe(specification, for: keys, on: loop, turns: turns.value, luck: luck) { take in
+      makeClient(for: specification, watching: watching, by: prober.value, renewal: renewal, on: loop, report: take)
+    } report: { [results] key, result in
+      results.value.add(result, of: key)
     }
   }
 
   /// Gives a `FullnessWatch` to each probe that can find this node's service full, and keeps those that still fit.
   private func watchFullness(_ specifications: [ProbeKey: ProbeSpecification], vips: [String: Set<IPAddress>]) {
     var used: [Endpoint?: ServiceObserver] = [:]
-    for (key, specification) in specifications where key.node == nil && key.server == nil {
-      guard let probe = probes.value[key], let addresses = vips[key.group], specification.kind.canFindFull else {
-        continue
-      }
+    for (key, specification) in specifications where key.isLocal && specification.kind.canFindFull {
+      guard let probe = probesByKey.value[key], let subscriber = probe.subscribers[key], let addresses = vips[key.group]
+      else { continue }
       let endpoint: Endpoint? = specification.kind.fullnessEndpoint
       let service = used[endpoint] ?? services.value[endpoint] ?? ServiceObserver(of: endpoint, on: loop)
       used[endpoint] = service
-      guard probe.fullness?.fits(specification, vips: addresses) != true else { continue }
-      probe.fullness = FullnessWatch(specification, vips: addresses, service: service, on: loop)
+      guard subscriber.fullness?.fits(specification, vips: addresses) != true else { continue }
+      probe.attach(FullnessWatch(specification, vips: addresses, service: service, on: loop), to: subscriber)
     }
     for (endpoint, service) in services.value where used[endpoint] == nil { service.stop() }
     services.value = used
@@ -166,7 +171,7 @@ package final class ProbeRunner: Sendable {
 
   /// Runs an unscheduled attempt of these probes, which counts like any other. Not to be called after `stop`.
   package func askAfresh(_ keys: [ProbeKey]) {
-    loop.execute { [probes] in for key in keys { probes.value[key]?.askAfresh() } }
+    loop.execute { [probesByKey] in for key in keys { probesByKey.value[key]?.askAfresh(for: key) } }
   }
 
   /// Tells the prober process which etcd arbiter to use for this node. Nil disconnects from the arbiter.
@@ -195,7 +200,10 @@ package final class ProbeRunner: Sendable {
 
   /// Passes each probe's recent results to `completion`, on the runner's thread.
   package func histories(_ completion: @escaping @Sendable ([ProbeKey: ProbeHistory]) -> Void) {
-    loop.execute { [self] in completion(probes.value.mapValues(\.history)) }
+    loop.execute { [probes] in
+      let subscribers: [ProbeSubscriber] = probes.value.values.flatMap { $0.subscribers.values }
+      completion(Dictionary(uniqueKeysWithValues: subscribers.map { ($0.key, $0.history) }))
+    }
   }
 
   /// Runs one trial attempt that affects no verdict, and passes its steps and outcome to `completion` on the runner's
@@ -215,6 +223,7 @@ package final class ProbeRunner: Sendable {
     loop.execute { [self] in
       for probe in probes.value.values { probe.stop() }
       probes.value = [:]
+      probesByKey.value = [:]
       for service in services.value.values { service.stop() }
       prober.value?.stop()
       group.shutdownGracefully { _ in completion() }

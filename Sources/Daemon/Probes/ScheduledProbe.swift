@@ -2,11 +2,14 @@
 //
 // An attempt that becomes due while the previous one is running starts as soon as that ends. Skipping it would probe a
 // hanging service half as often as configured. The probe's client decides what an attempt does.
+//
+// A regular attempt counts for all groups that have the probe. An extra one, for a recheck or at `fast-interval`, counts
+// only for those that asked for it, so that no group reaches `rise` or `fall` sooner because of another.
 
 import Health
 import NIOCore
 
-/// One probe with its timer. Confined to one event loop.
+/// One probe with its timer and its subscribers. Confined to one event loop.
 final class ScheduledProbe {
   private enum State {
     /// The probe is waiting for its timer.
@@ -22,9 +25,11 @@ final class ScheduledProbe {
   private let loop: any EventLoop
   private let turns: ConcurrencyLimiter
   private let luck: () -> Double
-  private let report: (ProbeResult) -> Void
+  private let report: (ProbeKey, ProbeResult) -> Void
   private var client: (any ProbeClient)?
-  private var timing: ProbeSchedule
+  private let timing: ProbeSchedule
+  /// When the next regular attempt starts.
+  private var regularAt: NIODeadline = .distantPast
   private var state = State.resting
   private var timer: Scheduled<Void>?
   private var timerDeadline = NIODeadline.distantFuture
@@ -36,34 +41,24 @@ final class ScheduledProbe {
   private var unasked = 0
   /// Whether an attempt has been ended without a result, and the client has reported nothing since.
   private var isSilent: Bool = false
-  /// The start of the latest attempt that has ended, or the time of an unscheduled result.
-  private var latestAttempt: NIODeadline = .distantPast
-  private(set) var history = ProbeHistory()
-
-  /// Finds out whether the service is full. Nil if this probe cannot tell.
-  var fullness: FullnessWatch? {
-    didSet {
-      oldValue?.stop()
-      fullness?.onExit = { [weak self] in self?.askAfresh() }
-      fullness?.onCrowding = { [weak self] in self?.makeRoom() }
-      fullness?.onResult = { [weak self] result, keepsPace in self?.count(result, keepsPace: keepsPace) }
-    }
-  }
+  private(set) var subscribers: [ProbeKey: ProbeSubscriber] = [:]
 
   /// Creates the probe without starting it.
   ///
   /// - Parameters:
+  ///   - keys: The first subscribers.
   ///   - turns: The concurrency limiter that all probes share.
   ///   - luck: Returns a random number from 0 to 1, used first for the schedule's phase and then for jitter.
   ///   - client: Creates the probe's client, given the callback for its results.
   ///   - report: Receives the results, on the event loop.
   init(
     _ specification: ProbeSpecification,
+    for keys: [ProbeKey],
     on loop: any EventLoop,
     turns: ConcurrencyLimiter,
     luck: @escaping () -> Double,
     client makeClient: (@escaping (ProbeResult) -> Void) -> any ProbeClient,
-    report: @escaping (ProbeResult) -> Void
+    report: @escaping (ProbeKey, ProbeResult) -> Void
   ) {
     self.specification = specification
     self.loop = loop
@@ -72,14 +67,30 @@ final class ScheduledProbe {
     self.report = report
     timing = ProbeSchedule(specification, start: Self.time(loop.now), phase: luck())
     client = makeClient { [weak self] result in self?.take(result) }
-    client?.reportSigns { [weak self] sign in self?.fullness?.note(sign) }
+    client?.reportSigns { [weak self] sign in self?.note(sign) }
+    for key in keys { subscribers[key] = ProbeSubscriber(key, timing: timing) }
   }
 
-  /// Returns whether `other` has the same check and timing, so that this probe can keep running after a reload.
-  func runs(_ other: ProbeSpecification) -> Bool {
-    specification.kind == other.kind && specification.interval == other.interval
-      && specification.timeout == other.timeout && specification.fastInterval == other.fastInterval
-      && (specification.fastInterval == nil || (specification.rise, specification.fall) == (other.rise, other.fall))
+  /// Changes the subscribers. A new one gets an attempt at once, and the others notice nothing.
+  func serve(_ keys: [ProbeKey]) {
+    var former: [ProbeKey: ProbeSubscriber] = exchange(&subscribers, with: [:])
+    for key in keys {
+      let known: ProbeSubscriber? = former.removeValue(forKey: key)
+      subscribers[key] = known ?? ProbeSubscriber(key, timing: timing)
+      if known == nil { askAfresh(for: key) }
+    }
+    for subscriber in former.values { subscriber.fullness = nil }
+  }
+
+  /// Passes the subscriber's results through `fullness` from now on.
+  func attach(_ fullness: FullnessWatch, to subscriber: ProbeSubscriber) {
+    let key: ProbeKey = subscriber.key
+    subscriber.fullness = fullness
+    fullness.onExit = { [weak self] in self?.askAfresh(for: key) }
+    fullness.onCrowding = { [weak self] in self?.makeRoom(for: key) }
+    fullness.onResult = { [weak self, weak subscriber] result, keepsPace in
+      if let subscriber { self?.count(result, for: subscriber, keepsPace: keepsPace) }
+    }
   }
 
   /// Makes the client release the resources that it holds between attempts, such as an idle connection.
@@ -89,9 +100,11 @@ final class ScheduledProbe {
   func start() { due() }
 
   /// Makes an attempt outside the schedule: now, or right after the one that is under way.
-  func askAfresh() {
+  func askAfresh(for key: ProbeKey) {
+    guard let subscriber: ProbeSubscriber = subscribers[key] else { return }
+    subscriber.extraAt = .distantPast
     switch state {
-    case .resting: schedule(at: loop.now)
+    case .resting: if timerDeadline > loop.now { schedule(at: loop.now) }
     case .asking(let since, _): state = .asking(since: since, isDue: true)
     case .waiting, .stopped: break
     }
@@ -101,16 +114,27 @@ final class ScheduledProbe {
     timer?.cancel()
     turns.withdraw(self)
     client?.stop()
-    fullness = nil
+    serve([])
     if case .asking = state { turns.finish() }
     state = .stopped
   }
 
+  /// Whether the persistent connection may still excuse a full service for some group.
+  private var keepsConnection: Bool { subscribers.values.contains { $0.fullness?.wantsRoom == false } }
+
   /// The pause lets the service notice that a slot is free.
-  private func makeRoom() {
-    client?.makeRoom()
+  private func makeRoom(for key: ProbeKey) {
+    if !keepsConnection { client?.makeRoom() }
     loop.assumeIsolated().scheduleTask(in: .milliseconds(50)) { [weak self] in
-      if let self, case .resting = state { askAfresh() }
+      if let self, subscribers[key]?.awaitsResult == false { askAfresh(for: key) }
+    }
+  }
+
+  /// A group that has given up the persistent connection is judged without it, even if it stays open for another.
+  private func note(_ sign: Fullness.Sign) {
+    let isForSome: Bool = sign == .answersHeld && keepsConnection
+    for subscriber in subscribers.values where !isForSome || subscriber.fullness?.wantsRoom == false {
+      subscriber.fullness?.note(sign)
     }
   }
 
@@ -139,52 +163,75 @@ final class ScheduledProbe {
   private func begin() {
     let now = loop.now
     state = .asking(since: now, isDue: false)
-    schedule(at: Self.deadline(timing.next(after: Self.time(now), luck: luck())))
+    // Once the next time of the grid has passed, any attempt stands for the regular one.
+    let isRegular: Bool = Self.deadline(timing.next(after: Self.time(now), luck: 0)) > regularAt
+    if isRegular { regularAt = Self.deadline(timing.next(after: Self.time(now), luck: luck())) }
+    var next: NIODeadline = regularAt
+    for subscriber in subscribers.values {
+      if isRegular || subscriber.extraAt <= now {
+        subscriber.awaitsResult = true
+        subscriber.extraAt = .distantFuture
+      }
+      next = min(next, subscriber.extraAt)
+    }
+    schedule(at: next)
     client?.ask()
   }
 
   private func take(_ result: ProbeResult) {
     isSilent = false
+    let since: NIODeadline? = if case .asking(let since, _) = state { since } else { nil }
     endAttempt()
-    guard let fullness else { return count(result) }
-    if let result: ProbeResult = fullness.take(result) { count(result) }
-  }
-
-  private func count(_ result: ProbeResult, keepsPace: Bool = false) {
-    history.note(result.outcome)
-    if result.outcome.isEvidence {
-      unasked = 0
-      if keepsPace { timing.endRun() } else { timing.note(isSuccess: result.outcome.isSuccess) }
+    // An event between attempts concerns all groups, and so does a crash, whoever's attempt has found it.
+    let isForAll: Bool = since == nil || result.isDecisive && !result.outcome.isSuccess
+    let now: NIODeadline = loop.now
+    // An attempt that could not be made is retried with exponential backoff, while other probes release resources.
+    let retryAt: NIODeadline = now + .milliseconds(10 << min(Int64(unasked), 20))
+    unasked = result.outcome.isEvidence ? 0 : unasked + 1
+    for subscriber in subscribers.values {
+      guard exchange(&subscriber.awaitsResult, with: false) || isForAll else {
+        subscriber.fullness?.skipAttempt()
+        continue
+      }
+      subscriber.latestAttempt = since ?? now
+      var own: ProbeResult = result
+      if case .notAsked(let cause) = result.outcome, subscriber.isStrict, client?.hasLostProber == true {
+        own = ProbeResult(outcome: .unmet(cause))
+      }
+      if !own.outcome.isEvidence { bringForward(subscriber, to: retryAt) }
+      pass(own, to: subscriber)
     }
-    if case .resting = state { hurry(after: latestAttempt) }
-    if !result.outcome.isEvidence { tryAgain() }
-    report(result)
   }
 
-  /// Retries with exponential backoff an attempt that could not be made, while other probes release their resources.
-  private func tryAgain() {
-    guard case .resting = state else { return }
-    let deadline = loop.now + .milliseconds(10 << min(Int64(unasked), 20))
-    unasked += 1
-    if deadline < timerDeadline { schedule(at: deadline) }
+  private func pass(_ result: ProbeResult, to subscriber: ProbeSubscriber) {
+    guard let fullness: FullnessWatch = subscriber.fullness else { return count(result, for: subscriber) }
+    if let result: ProbeResult = fullness.take(result) { count(result, for: subscriber) }
+  }
+
+  private func count(_ result: ProbeResult, for subscriber: ProbeSubscriber, keepsPace: Bool = false) {
+    subscriber.history.note(result.outcome)
+    if result.outcome.isEvidence {
+      if keepsPace { subscriber.timing.endRun() } else { subscriber.timing.note(isSuccess: result.outcome.isSuccess) }
+    }
+    if let hurried: Duration = subscriber.timing.hurried(after: Self.time(subscriber.latestAttempt)) {
+      bringForward(subscriber, to: Self.deadline(hurried))
+    }
+    report(subscriber.key, result)
   }
 
   private func endAttempt() {
-    guard case .asking(let since, let isDue) = state else {
-      latestAttempt = loop.now
-      return
-    }
-    latestAttempt = since
+    guard case .asking(_, let isDue) = state else { return }
     state = .resting
     if isDue { schedule(at: loop.now) }
     turns.finish()
   }
 
-  /// Brings the next attempt forward to `fast-interval` after `attempt`, while `rise` or `fall` is being counted.
-  private func hurry(after attempt: NIODeadline) {
-    guard let hurried = timing.hurried(after: Self.time(attempt)) else { return }
-    let deadline = max(Self.deadline(hurried), loop.now)
-    if deadline < timerDeadline { schedule(at: deadline) }
+  /// Has the subscriber's next attempt start by `deadline`, unless one is under way for it.
+  private func bringForward(_ subscriber: ProbeSubscriber, to deadline: NIODeadline) {
+    guard !subscriber.awaitsResult else { return }
+    subscriber.extraAt = min(subscriber.extraAt, deadline)
+    let start: NIODeadline = max(deadline, loop.now)
+    if start < timerDeadline { schedule(at: start) }
   }
 
   private func schedule(at deadline: NIODeadline) {

@@ -193,6 +193,24 @@ extension ProbeTests {
       }
     }
 
+    @Test func `groups that share a probe judge a full server by their own VIPs`() async throws {
+      let server = try await LimitedServer.nginx.start()
+      defer { server.end(by: SIGKILL) }
+      let shared = try endpoint(Int(server.endpoint.port), "127.0.0.2")
+      let talkers = try await Talkers(16, to: shared)
+      defer { talkers.stop() }
+      var probe = httpProbe(server.endpoint, interval: .milliseconds(500), timeout: .milliseconds(500))
+      probe.whenFull = .keep
+      let (busy, idle) = (ProbeKey(group: "busy", probe: "http"), ProbeKey(group: "idle", probe: "http"))
+      let unused = try endpoint(1, "127.0.0.3").address
+      try await withProbes([]) { runner, results in
+        runner.update([busy: probe, idle: probe], vips: ["busy": [shared.address], "idle": [unused]])
+        let (ofBusy, ofIdle) = (try await results.next(of: busy), try await results.next(of: idle))
+        #expect(ofBusy.isFull)
+        #expect(!ofIdle.isFull && !ofIdle.outcome.isSuccess)
+      }
+    }
+
     @Test func `another service's clients on the VIP are no evidence`() async throws {
       let hung = try await LimitedServer.nginx.start()
       defer { hung.end(by: SIGKILL) }

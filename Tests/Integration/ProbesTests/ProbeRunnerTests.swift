@@ -60,12 +60,58 @@ extension ProbeTests {
       await new.stop()
     }
 
+    @Test func identicalProbesShareTheirAttemptsThroughReloads() async throws {
+      let (shared, other) = (try await server(), try await server())
+      let keys = (0..<4).map { ProbeKey(group: "g\($0)", probe: "p\($0)") }
+      var probes = Dictionary(
+        uniqueKeysWithValues: keys.prefix(3).map { ($0, httpProbe(shared.endpoint, name: $0.probe)) }
+      )
+      probes[keys[1]]?.consequence = .weight(3)
+      probes[keys[2]]?.fall = 7
+      try await withProbes([]) { runner, results in
+        runner.update(probes)
+        for _ in 0..<3 { try await results.nextPasses() }
+        #expect(shared.requests == 1)
+
+        probes[keys[0]] = nil
+        probes[keys[1]] = httpProbe(other.endpoint, name: keys[1].probe)
+        probes[keys[3]] = httpProbe(shared.endpoint, name: keys[3].probe)
+        runner.update(probes)
+        for _ in 0..<2 { try await results.nextPasses() }
+        #expect(shared.requests == 2 && other.requests == 1)
+        let histories = await withCheckedContinuation { done in runner.histories { done.resume(returning: $0) } }
+        #expect(histories.mapValues(\.attempts) == [keys[1]: 1, keys[2]: 1, keys[3]: 1])
+
+        try await shared.die()
+        for _ in 0..<2 {
+          let result = try await results.next()
+          #expect(result == ProbeResult(outcome: .refused, isDecisive: true))
+        }
+      }
+      await other.stop()
+    }
+
+    @Test func probesThatDifferInTheirAttemptsRunApart() async throws {
+      let server = try await server()
+      let probes = [
+        httpProbe(server.endpoint, name: "plain"),
+        httpProbe(server.endpoint, name: "host", host: "other.example.net"),
+        httpProbe(server.endpoint, name: "interval", interval: .seconds(61)),
+        httpProbe(server.endpoint, name: "timeout", timeout: .seconds(21)),
+      ]
+      try await withProbes(probes) { _, results in
+        for _ in probes { try await results.nextPasses() }
+        #expect(server.requests == probes.count)
+      }
+      await server.stop()
+    }
+
     @Test func whatEndsTogetherIsReportedTogether() async throws {
       let port = try RefusingPort()
       let (stream, continuation) = AsyncStream.makeStream(of: [ProbeKey].self)
       let runner = ProbeRunner(watching: watchesNothing) { continuation.yield($0.map(\.key)) }
       let probes = try (0..<20).map { number in
-        var probe = tcpProbe(try endpoint(port.number))
+        var probe = tcpProbe(try endpoint(port.number), timeout: .seconds(20 + number))
         probe.name = "tcp \(number)"
         return probe
       }

@@ -41,7 +41,9 @@ private final class MadeUpClient: ProbeClient {
   }
 
   /// Tells something off schedule, as a client does whose standing connection broke.
-  func tell(_ outcome: ProbeOutcome) { report(ProbeResult(outcome: outcome)) }
+  func tell(_ outcome: ProbeOutcome, isDecisive: Bool = false) {
+    report(ProbeResult(outcome: outcome, isDecisive: isDecisive))
+  }
 
   func stop() {}
 }
@@ -53,6 +55,7 @@ private final class Stage {
   private(set) var clients: [MadeUpClient] = []
   private(set) var probes: [ScheduledProbe] = []
   private(set) var judgements: [RiseFall] = []
+  private(set) var results: [ProbeKey: [ProbeResult]] = [:]
   /// When each verdict changed.
   private(set) var changes: [(probe: Int, at: NIODeadline, to: RiseFall.State)] = []
 
@@ -60,11 +63,12 @@ private final class Stage {
     turns = ConcurrencyLimiter(limit: atOnce)
   }
 
-  func add(_ specification: ProbeSpecification) {
+  func add(_ specification: ProbeSpecification, for keys: [ProbeKey] = [key("tcp")]) {
     let index = probes.count
     judgements.append(RiseFall(rise: specification.rise, fall: specification.fall))
     let probe = ScheduledProbe(
       specification,
+      for: keys,
       on: loop,
       turns: turns,
       luck: { Double.random(in: 0..<1) },
@@ -73,7 +77,8 @@ private final class Stage {
         clients.append(client)
         return client
       },
-      report: { [unowned self] result in
+      report: { [unowned self] key, result in
+        results[key, default: []].append(result)
         let now = Duration.nanoseconds(Int64(loop.now.uptimeNanoseconds))
         guard let change = judgements[index].record(result, at: now) else { return }
         changes.append((index, loop.now, change.to))
@@ -107,11 +112,51 @@ private func specification(_ interval: Duration, timeout: Duration, fast: Durati
     let stage = Stage()
     stage.add(specification(.seconds(3600), timeout: .seconds(1)))
     let start = stage.loop.now
-    stage.probes[0].askAfresh()
+    stage.probes[0].askAfresh(for: key("tcp"))
     stage.loop.advanceTime(by: .milliseconds(5))
-    stage.probes[0].askAfresh()
+    stage.probes[0].askAfresh(for: key("tcp"))
     stage.loop.advanceTime(by: .milliseconds(1))
     #expect(stage.clients[0].asked.map { $0 - start } == [.zero, .milliseconds(2), .milliseconds(5)])
+    stage.stop()
+  }
+
+  @Test func `one group's rechecks neither count for another nor cost it a regular attempt`() {
+    let (stage, eager, calm) = (Stage(), key("eager"), key("calm"))
+    stage.add(specification(.seconds(1), timeout: .milliseconds(10)), for: [eager, calm])
+    for _ in 0..<2000 {
+      stage.loop.advanceTime(by: .milliseconds(50))
+      stage.probes[0].askAfresh(for: eager)
+    }
+    stage.loop.advanceTime(by: .milliseconds(5))
+    #expect(stage.results[eager, default: []].count > 2000)
+    #expect((100...102).contains(stage.results[calm, default: []].count))
+    stage.stop()
+  }
+
+  @Test func `groups that ask during another's attempt share the next one`() {
+    let (stage, keys) = (Stage(), [key("a"), key("b"), key("c")])
+    stage.add(specification(.seconds(360_000), timeout: .seconds(1)), for: keys)
+    let start = stage.loop.now
+    stage.loop.advanceTime(by: .milliseconds(5))
+    stage.probes[0].askAfresh(for: keys[0])
+    stage.loop.advanceTime(by: .milliseconds(1))
+    for key in keys.dropFirst() { stage.probes[0].askAfresh(for: key) }
+    stage.loop.advanceTime(by: .milliseconds(2))
+    #expect(keys.map { stage.results[$0]?.count } == [2, 1, 1])
+    stage.loop.advanceTime(by: .milliseconds(10))
+    #expect(keys.map { stage.results[$0]?.count } == [2, 2, 2])
+    #expect(stage.clients[0].asked.map { $0 - start } == [.zero, .milliseconds(5), .milliseconds(7)])
+    stage.stop()
+  }
+
+  @Test func `a crash that one group's recheck finds reaches all groups`() {
+    let (stage, keys) = (Stage(), [key("a"), key("b")])
+    stage.add(specification(.seconds(360_000), timeout: .seconds(1)), for: keys)
+    stage.loop.advanceTime(by: .milliseconds(5))
+    stage.probes[0].askAfresh(for: keys[0])
+    stage.loop.advanceTime(by: .milliseconds(1))
+    stage.clients[0].tell(.refused, isDecisive: true)
+    #expect(stage.results[keys[1]]?.last == ProbeResult(outcome: .refused, isDecisive: true))
     stage.stop()
   }
 
@@ -125,11 +170,12 @@ private func specification(_ interval: Duration, timeout: Duration, fast: Durati
     var outcomes: [ProbeOutcome] = []
     let probe = ScheduledProbe(
       specification(.seconds(1), timeout: .seconds(1)),
+      for: [key("tcp")],
       on: loop,
       turns: ConcurrencyLimiter(limit: 1),
       luck: { 0.5 },
       client: { _ in Mute() },
-      report: { outcomes.append($0.outcome) }
+      report: { outcomes.append($1.outcome) }
     )
     probe.start()
     loop.advanceTime(by: .seconds(5))
@@ -279,6 +325,7 @@ private final class HangingClient: ProbeClient {
       var client: HangingClient?
       let probe = ScheduledProbe(
         specification,
+        for: [key("http")],
         on: loop,
         turns: ConcurrencyLimiter(limit: 1),
         luck: { 0.5 },
@@ -287,7 +334,7 @@ private final class HangingClient: ProbeClient {
           client = made
           return made
         },
-        report: { _ in }
+        report: { _, _ in }
       )
       probe.start()
       return NIOLoopBound((probe: probe, client: client), eventLoop: loop)

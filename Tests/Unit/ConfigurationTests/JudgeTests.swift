@@ -128,6 +128,16 @@ func `the report says when a host's trouble leaves the VIPs up`(probe: String, l
   #expect(lines.first { $0.hasPrefix("  except") } == text.map { "  except    if no other node can serve, \($0)" })
 }
 
+@Test func `identical probes take one turn`() throws {
+  let twice = file("", port: "tcp: 127.0.0.1:5432").replacing(
+    "      port:",
+    with: "      again: { tcp: 127.0.0.1:5432, weight: -7 }\n      port:"
+  )
+  let configuration = try parse("probes: { concurrency: 2 }\n" + twice)
+  #expect(configuration.settings.questions.count == 3)
+  #expect(ConfigurationReport(configuration).probeWait == .zero)
+}
+
 @Test func `the report says what a rule, a pace and a hold-down lead to`() throws {
   let text = file(
     "judge: { any: [http, port] }",

@@ -34,6 +34,8 @@ final class HostEffects {
   let parts: [any HostService]
   /// Nil until the probes run.
   var probes: ProbeRunner?
+  /// The probes that the groups have asked to run again in this turn of the loop.
+  private var freshProbes: [ProbeKey] = []
   private let kernel: Kernel
   private let services: Services
   private var obituaries = Obituaries()
@@ -226,9 +228,16 @@ final class HostEffects {
     network.linkChecks.noteDeparture()
   }
 
+  /// The requests of one turn are passed on together, so that groups with the same probe share the attempt.
   private func probeAfresh(_ names: [String], of id: WireID, for driver: NodeDriver) {
     guard let group: String = driver.settings(of: id)?.name else { return }
-    probes?.askAfresh(names.map { ProbeKey(group: group, probe: $0) })
+    if freshProbes.isEmpty {
+      driver.eventLoop.assumeIsolated().execute { [self] in
+        probes?.askAfresh(freshProbes)
+        freshProbes = []
+      }
+    }
+    freshProbes += names.map { ProbeKey(group: group, probe: $0) }
   }
 
   /// Passes a configuration to the host's services before the node applies it.

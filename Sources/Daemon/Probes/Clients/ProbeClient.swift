@@ -16,11 +16,14 @@ package protocol ProbeClient: AnyObject {
   func makeRoom()
   /// Sets the callback for signs that the service is turning an attempt away. They precede the attempt's result.
   func reportSigns(to take: @escaping (Fullness.Sign) -> Void)
+  /// Whether its attempts have gone unanswered for longer than a restart of the prober process takes.
+  var hasLostProber: Bool { get }
   /// Called after each step of an attempt, with a description such as "connected".
   var onStep: ((String) -> Void)? { get set }
 }
 
 extension ProbeClient {
+  package var hasLostProber: Bool { false }
   package func yield() {}
   package func makeRoom() {}
   package func reportSigns(to take: @escaping (Fullness.Sign) -> Void) {}
@@ -30,13 +33,12 @@ extension ProbeClient {
 ///
 /// - Parameters:
 ///   - prober: The link to the prober process, or nil to contact services from this process.
-///   - group: The group whose service on this node it probes. Only then does it renew its connection, since nothing
-///     excuses a full peer or real server.
+///   - renewal: The age from which an attempt replaces a persistent connection, or nil for never.
 func makeClient(
   for specification: ProbeSpecification,
   watching: WatchClients,
   by prober: ProberLink?,
-  ownedBy group: String? = nil,
+  renewal: Duration? = nil,
   on loop: any EventLoop,
   report: @escaping (ProbeResult) -> Void
 ) -> any ProbeClient {
@@ -50,10 +52,7 @@ func makeClient(
     guard specification.kind.readsWatchedFile else { return watching(watch, timeout, loop, report) }
     return throughHelper { watching(watch, timeout, loop, $0) }
   default:
-    let renewal: Duration? = group == nil ? nil : specification.kind.renewal
-    if let prober {
-      return RemoteProbeClient(specification, by: prober, group: group, renewal: renewal, report: report)
-    }
+    if let prober { return RemoteProbeClient(specification, by: prober, renewal: renewal, report: report) }
     return makeClient(for: specification.kind, timeout: timeout, renewal: renewal, on: loop, report: report)
   }
 }

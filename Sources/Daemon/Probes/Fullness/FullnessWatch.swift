@@ -10,7 +10,7 @@ import Base
 import Health
 import NIOCore
 
-/// Gathers the evidence for one probe. Confined to one event loop.
+/// Gathers the evidence for one probe of one group. Confined to one event loop.
 final class FullnessWatch {
   /// Receives each result that was held. `keepsPace` means that `fast-interval` must not follow it.
   var onResult: (_ result: ProbeResult, _ keepsPace: Bool) -> Void = { _, _ in }
@@ -76,6 +76,15 @@ final class FullnessWatch {
     probe.whenFull == other.whenFull && self.vips == vips
   }
 
+  /// Whether it has lately asked for the persistent connection to be closed.
+  var wantsRoom: Bool { loop.now < unheldUntil }
+
+  /// Forgets the signs of an attempt that counts only for other groups.
+  func skipAttempt() {
+    inquiry?.sign = nil
+    inquiry?.answersHeld = false
+  }
+
   func note(_ sign: Fullness.Sign) {
     switch sign {
     case .answeredLate: inquiry?.allowance.noteAdmission(at: ScheduledProbe.time(loop.now))
@@ -137,7 +146,7 @@ final class FullnessWatch {
     let hasCrashed: Bool = watchesListener && result.outcome == .refused
     let former: Inquiry? = inquiry.take()
     former?.timer?.cancel()
-    if !result.outcome.isSuccess || loop.now >= unheldUntil { stop() }
+    if !result.outcome.isSuccess || !wantsRoom { stop() }
     // A success ends the run of failures anyway, and another failure does not show that the held ones were a crash.
     if probe.whenFull == .keep, !result.outcome.isSuccess {
       for attempt in former?.attempts ?? [] { onResult(ProbeResult(outcome: attempt.result.outcome), false) }

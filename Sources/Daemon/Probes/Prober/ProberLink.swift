@@ -48,8 +48,6 @@ final class ProberLink {
   var onNews: (([ArbiterNews]) -> Void)?
   var onState: ((ArbiterState) -> Void)?
   var onProblem: ((String?) -> Void)?
-  /// The groups whose own probes fail after a while without a prober.
-  var strictGroups: Set<String> = []
 
   private static let pingInterval: TimeAmount = .seconds(1)
   private static let mostMissedPings: Int = 5
@@ -226,8 +224,6 @@ final class RemoteProbeClient: ProbeClient {
   private var number: UInt32 = 0
   /// When the attempt that is under way began.
   private var askedAt: NIODeadline?
-  /// The group whose service on this node is probed. Nil for a peer, a real server or a trial.
-  private let group: String?
   /// When the prober first left an attempt unanswered, or nil if a result has arrived since.
   private var unansweredSince: NIODeadline?
 
@@ -237,12 +233,10 @@ final class RemoteProbeClient: ProbeClient {
   init(
     _ specification: ProbeSpecification,
     by link: ProberLink,
-    group: String?,
     renewal: Duration? = nil,
     report: @escaping (ProbeResult) -> Void
   ) {
     (kind, timeout, self.link, self.report) = (specification.kind, TimeAmount(specification.timeout), link, report)
-    self.group = group
     self.renewal = renewal
     number = link.add(self)
   }
@@ -253,6 +247,8 @@ final class RemoteProbeClient: ProbeClient {
 
   /// The message that requests the current attempt from the prober, or nil if no attempt is pending.
   fileprivate var question: ProberMessage? { askedAt == nil ? nil : .ask(number, isWatched: onStep != nil) }
+
+  var hasLostProber: Bool { unansweredSince.map { link.now - $0 >= Self.grace } ?? false }
 
   func ask() {
     // The scheduler repeats a pending request only after twice the timeout, so the answer is overdue.
@@ -280,12 +276,9 @@ final class RemoteProbeClient: ProbeClient {
     reportSilence(cause)
   }
 
-  /// Reports an attempt that the prober did not answer. In a strict group it fails after the grace period.
+  /// Reports an attempt that the prober did not answer.
   private func reportSilence(_ cause: String) {
-    let since: NIODeadline = unansweredSince ?? link.now
-    unansweredSince = since
-    let isStrict: Bool = group.map { link.strictGroups.contains($0) } ?? false
-    let fails: Bool = isStrict && link.now - since >= Self.grace
-    report(ProbeResult(outcome: fails ? .unmet(cause) : .notAsked(cause)))
+    unansweredSince = unansweredSince ?? link.now
+    report(ProbeResult(outcome: .notAsked(cause)))
   }
 }

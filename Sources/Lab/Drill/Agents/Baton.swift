@@ -184,8 +184,9 @@ package struct Baton: FailoverAgent {
       + "timeout: \(milliseconds(ClusterPlan.probeTimeout)), rise: 1, fall: 1 }"
     let groups = (0..<plan.groups).map { number in
       let many = (0..<(plan.manyProbes?.count(inGroup: number) ?? 0)).map { probe in
-        let what =
-          plan.manyProbes?.kind == .tcp ? "tcp: 127.0.0.1:\(Service.port)" : "http: \"http://127.0.0.1/health\""
+        // Each has a loopback address of its own, since identical probes would run once.
+        let target: String = "127.\(number / 256).\(number % 256).\(probe + 1):\(Service.port)"
+        let what = plan.manyProbes?.kind == .tcp ? "tcp: \(target)" : "http: \"http://\(target)/health\""
         return "      p\(probe): { \(what), interval: \(milliseconds(ClusterPlan.probeInterval)) }"
       }
       let probes = (plan.probes ? ["      http: \(probe)"] : []) + many

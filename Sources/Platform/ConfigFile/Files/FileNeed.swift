@@ -6,7 +6,7 @@ import Settings
 extension NodeConfiguration {
   /// An upper bound that is good enough to set a limit by.
   package var openFiles: Int {
-    let probes = settings.questions.reduce(0) { $0 + $1.specification.kind.openFiles }
+    let probes = settings.distinctProbes.reduce(0) { $0 + $1.kind.openFiles }
     let hooks = settings.groups.count { !$0.hooks.isEmpty } * Self.filesOfCommand * 2
     let providers = settings.groups.count { $0.delivery.provider != nil } * Self.filesOfCommand
     let ports = settings.groups.count { $0.delivery.healthPort != nil }

@@ -102,7 +102,7 @@ package struct ConfigurationReport: Hashable, Sendable {
     lease = Lease(settings, tick: tick)
     let detection = Detection(settings)
     self.detection = detection
-    let load = ProbeLoad(settings.questions.map(\.specification), atOnce: configuration.probesAtOnce)
+    let load = ProbeLoad(settings.distinctProbes, atOnce: configuration.probesAtOnce)
     probeWait = load.longestWait
     groups = settings.groups.map { group in
       let all: [Candidate] = group.ranking(of: settings.nodes)
