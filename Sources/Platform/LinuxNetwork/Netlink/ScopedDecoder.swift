@@ -68,9 +68,13 @@ struct ScopedDecoder: Sendable {
       return select(events, ofLink: index)
     }
     guard shown.contains(index) else { return hide(events, ofLink: index) }
-    // The refresh of a VIP says nothing about its interface.
-    if case .addressAdded(let address)? = events.first, address.isOurs { return events }
-    doubtful.insert(index)
+    switch events.first {
+    // A VIP says nothing about its interface, and each question competes with the move for the kernel's lock. The
+    // exception is an IPv6 VIP that is gone, since IPv6 may have been switched off.
+    case .addressAdded(let address)? where address.isOurs: break
+    case .addressRemoved(let address)? where address.isOurs && address.address.family == .v4: break
+    default: doubtful.insert(index)
+    }
     return events
   }
 
