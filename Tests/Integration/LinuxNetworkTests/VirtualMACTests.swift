@@ -137,6 +137,22 @@ extension KernelTests {
       #expect(table.takeRoutingNews().news == [])
     }
 
+    @Test func idleOnesGoTogetherButNoneThatDrainsOrIsForeign() throws {
+      try host.ip(["link add other link h0 type macvlan"])
+      configure([v4, v6])
+      #expect(table.add([v4, v6]) == [])
+      try table.setDraining([v6])
+      #expect(table.remove([v4]) == [])
+      table.removeIdleInterfaces()
+      #expect(try interfaces() == ["other", "vmac1"])
+      #expect(table.add([v4]) == [])
+      #expect(table.remove([v4, v6]) == [])
+      // One that somebody has taken out of the group must go all the same.
+      try host.ip(["link set vmac0 group 7"])
+      table.removeIdleInterfaces()
+      #expect(try interfaces() == ["other"] && announcing() == "0")
+    }
+
     @Test func itsSettingsAreThoseOfTheInterfaceBelow() throws {
       try host.command("sysctl -q -w net.ipv4.conf.h0.accept_local=1")
       configure([v4])

@@ -241,6 +241,10 @@ struct HostInterfaces: Sendable {
     let idle = made.filter(\.value.isRetired)
     guard !idle.isEmpty else { return }
     for interface in idle.keys { made[interface] = nil }
+    // The kernel's 20 ms are for each request, so one for the whole group comes first, unless some of it still drains.
+    if silent.isEmpty {
+      try? socket.carryOut(try InterfaceRequest.remove(group: GuardedAddresses.Virtual.retired(group)))
+    }
     _ = Self.remove(idle.values.map { ($0.index, $0.mark) }, over: &socket)
   }
 

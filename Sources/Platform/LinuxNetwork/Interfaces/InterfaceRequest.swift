@@ -67,6 +67,13 @@ enum InterfaceRequest {
     try RouteRequest(Int32(RTM_DELLINK), 0, header(index))
   }
 
+  /// Removes all interfaces of a group together.
+  static func remove(group: UInt32) throws(Errno) -> RouteRequest {
+    let request = try RouteRequest(Int32(RTM_DELLINK), 0, ifinfomsg())
+    guard request.put(Int32(IFLA_GROUP), group) else { throw Errno(code: ENOMEM) }
+    return request
+  }
+
   /// Asks for all that the kernel knows of an interface.
   static func get(_ index: Int32) throws(Errno) -> RouteRequest {
     try RouteRequest(Int32(RTM_GETLINK), 0, header(index))
