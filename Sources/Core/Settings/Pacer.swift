@@ -18,6 +18,8 @@ package struct Pacer: Hashable, Codable, Sendable {
 
   /// When all moves so far are paid for.
   private var paidAt = Instant(nanoseconds: .min)
+  /// The same for virtual MAC addresses, which are counted apart so that they hold up no urgent move.
+  private var interfacesPaidAt = Instant(nanoseconds: .min)
 
   package init() {}
 
@@ -28,6 +30,10 @@ package struct Pacer: Hashable, Codable, Sendable {
   /// Waiting groups go together, in one round of datagrams and one request to the kernel.
   private static let batch: Duration = .milliseconds(25)
 
+  /// The time that a successor gets to create the interface for a virtual MAC address. It needs about 1 ms if it is
+  /// idle, and the clients of all groups that it takes together wait for the last interface.
+  package static let interfacePrice: Duration = .milliseconds(8)
+
   /// How long the last of such groups waits.
   package static func delay(of move: Move, _ groups: [Safety]) -> Duration {
     let voted = move.price(.quorum) * groups.count { $0 == .quorum }
@@ -36,7 +42,16 @@ package struct Pacer: Hashable, Codable, Sendable {
 
   /// When one more group may move.
   package mutating func reserve(_ move: Move, _ safety: Safety, at now: Instant) -> Instant {
-    paidAt = max(paidAt, now - Self.burst) + move.price(safety)
+    Self.pay(move.price(safety), burst: Self.burst, &paidAt, at: now)
+  }
+
+  /// When one more group with a virtual MAC address may be handed over, if its master can serve it until then.
+  package mutating func reserveInterface(at now: Instant) -> Instant {
+    Self.pay(Self.interfacePrice, burst: Self.interfacePrice * 4, &interfacesPaidAt, at: now)
+  }
+
+  private static func pay(_ price: Duration, burst: Duration, _ paidAt: inout Instant, at now: Instant) -> Instant {
+    paidAt = max(paidAt, now - burst) + price
     guard paidAt > now else { return now }
     let batch = Self.batch.nanoseconds
     return Instant(nanoseconds: (paidAt.nanoseconds / batch + 1) * batch)

@@ -154,7 +154,7 @@ extension Group {
 
   /// Offers the group to a successor, unless the rate limit on moves makes this group wait.
   mutating func offer(to successor: Int, cause: HandoverCause, _ pass: inout Pass) -> RuleResult {
-    if cause != .operator, waitForSlot(of: .handover, &pass) == .pending { return .settled }
+    if waitForHandoverSlot(cause: cause, &pass) == .pending { return .settled }
     let hookTime: Duration = settings.hooks[.beforePromote]?.timeout ?? .zero
     let timeout: Duration = hookTime + DeliveryState.preparationTime(settings.delivery, after: cause)
     handovers.begin(Handover(.offer, with: successor, cause: cause, timeout: timeout, pass.context), &pass)

@@ -2,6 +2,7 @@
 // `before-promote`), and takes the group once it has them all.
 
 import Base
+import Heartbeats
 import Settings
 
 extension Group {
@@ -131,7 +132,20 @@ extension Group {
   /// Applies the rate limit on moves. Returns `.pending` while this group has to wait for other groups to move first.
   mutating func waitForSlot(of move: Pacer.Move, _ pass: inout Pass) -> Wait {
     guard needsMajority || pass.context.pacing > .zero else { return .over }
-    return promotion.waitForSlot(of: move, settings.safety, &pass)
+    let safety: Safety = settings.safety
+    return promotion.waitForSlot(&pass) { pacer, now in pacer.reserve(move, safety, at: now) }
+  }
+
+  /// The same for a handover. Groups with a virtual MAC address go a few at a time, unless their clients suffer meanwhile.
+  mutating func waitForHandoverSlot(cause: HandoverCause, _ pass: inout Pass) -> Wait {
+    switch cause {
+    case .operator: return .over
+    case .shutdown, .maintenance, .preempted:
+      guard settings.delivery.virtualMAC != nil else { break }
+      return promotion.waitForSlot(&pass) { pacer, now in pacer.reserveInterface(at: now) }
+    default: break
+    }
+    return waitForSlot(of: .handover, &pass)
   }
 
   // MARK: The majority

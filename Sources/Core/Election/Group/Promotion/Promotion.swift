@@ -23,8 +23,9 @@ struct Promotion: Hashable, Codable, Sendable {
 
   /// Reserves a rate-limited time slot for the move unless it has one, and returns `.over` once that time has come.
   /// `reviewSlot` sets the timer.
-  mutating func waitForSlot(of move: Pacer.Move, _ safety: Safety, _ pass: inout Pass) -> Wait {
-    if slot == nil { slot = pass.outbox.pacer.reserve(move, safety, at: pass.now) }
+  mutating func waitForSlot(_ pass: inout Pass, reserve: (inout Pacer, Instant) -> Instant) -> Wait {
+    let now: Instant = pass.now
+    if slot == nil { slot = reserve(&pass.outbox.pacer, now) }
     return slot.map { pass.now < $0 } == true ? .pending : .over
   }
 
