@@ -77,6 +77,25 @@ struct KernelTests {
     #expect(afterTheWait)
   }
 
+  @Test("An announcement that is cancelled while it waits for the kernel is left out", arguments: [true, false])
+  func cancelledAnnouncement(isCancelled: Bool) throws {
+    let kernel = try Self.kernelOfItsOwn()
+    kernel.deadline = BootClock.now + .seconds(60)
+    let isWanted = NIOLockedValueBox(true)
+    let wasSent = NIOLockedValueBox(false)
+    kernel.perform { isWanted.withLockedValue { $0 = !isCancelled } }
+    kernel.announce(
+      [Self.address],
+      on: [],
+      isBrief: true,
+      if: { isWanted.withLockedValue { $0 } },
+      completion: { _ in wasSent.withLockedValue { $0 = true } }
+    )
+    kernel.awaitJobs(until: BootClock.now + .seconds(60))
+    let outcome = wasSent.withLockedValue { $0 }
+    #expect(outcome == !isCancelled)
+  }
+
   // MARK: Means
 
   private func change(_ kernel: Kernel, present: Bool) -> String? {

@@ -160,6 +160,19 @@ struct ManyGroupsTests {
     )
   }
 
+  @Test("The gate opens for hundreds of VIPs of a group before they are added", arguments: [256, 257])
+  func portions(count: Int) throws {
+    var file = try settings()
+    file.groups[0].virtualAddresses = (0..<count).map {
+      VirtualAddress(address: IPAddress(v4: 0x0a58_0000 + UInt32($0)), prefixLength: 32, interface: "eth0")
+    }
+    var node = LoneNode(file)
+    let effects = node.handle(.start) + node.run(for: .seconds(1))
+    let opening = try #require(effects.firstIndex { $0.opensGate })
+    let addition = try #require(effects.firstIndex { if case .addAddresses = $0 { true } else { false } })
+    #expect((opening < addition) == (count > 256))
+  }
+
   @Test("Addresses that are lost together are put back by one request, each once")
   func repair() throws {
     var node = try LoneNode(settings { $0.addresses = 200 })

@@ -142,7 +142,17 @@ package struct Group: Hashable, Codable, Sendable {
     return drain.kept.filter { addresses.availability.gaps[$0] == nil }
   }
 
-  var opensGateEarly: Bool { isAcquiring && delivery.opensGateEarly(settings.delivery) }
+  var opensGateEarly: Bool { isAcquiring && delivery.opensGateEarly(settings.delivery) || servesInPortions }
+
+  /// The kernel's time to add VIPs grows with the square of their number, so no client waits for more than a portion.
+  package static let portion: Int = 256
+
+  /// Whether the VIPs that are being added are served and announced a portion at a time. A group with routes waits for
+  /// all, since a route may need any of them.
+  package var servesInPortions: Bool {
+    isAcquiring && settings.virtualAddresses.count > Self.portion && settings.routes.isEmpty
+      && settings.supports(.announce)
+  }
 
   /// Whether this host serves or drains the group's VIPs, which must stop when the lease ends.
   var isUnderLease: Bool { needsLease || delivery.runningDrain?.isUnderLease == true }

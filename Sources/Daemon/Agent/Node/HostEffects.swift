@@ -114,9 +114,7 @@ final class HostEffects {
     case .advertise(let group, let advertisement): routers.send(advertisement, for: group)
     case .obituary(let heartbeat, let peer):
       obituaries.keep(transport.encode(heartbeat, among: driver.peers), for: heartbeat, to: peer, driver.settings)
-    case .addAddresses(let group, let operation, let addresses):
-      drains.end(addresses)
-      network.change(addresses, present: true, (group, operation), for: driver)
+    case .addAddresses(let group, let operation, let addresses): add(addresses, to: group, operation, for: driver)
     case .removeAddresses(let group, let operation, let addresses):
       stopAnnouncing(addresses, of: group)
       network.change(addresses, present: false, (group, operation), for: driver)
@@ -147,6 +145,16 @@ final class HostEffects {
       lease.leave(isClean: network.present.isEmpty)
     }
     return nil
+  }
+
+  private func add(_ addresses: [VirtualAddress], to group: WireID, _ operation: UInt64, for driver: NodeDriver) {
+    drains.end(addresses)
+    guard driver.servesInPortions(group) else {
+      return network.change(addresses, present: true, (group, operation), for: driver)
+    }
+    network.change(addresses, present: true, (group, operation), for: driver) { [neighbours] portion in
+      neighbours.announce(arriving: portion, of: group, for: driver)
+    }
   }
 
   private func announce(_ addresses: [VirtualAddress], of group: WireID, isFirst: Bool, for driver: NodeDriver) {

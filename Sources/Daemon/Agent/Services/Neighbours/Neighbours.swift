@@ -6,6 +6,7 @@ import Journal
 import LinuxNetwork
 import NIOCore
 import Settings
+import Synchronization
 import System
 
 /// Announces addresses. Used on the heartbeat loop only.
@@ -17,9 +18,15 @@ final class Neighbours: HostService {
   /// Whether the timer for the queues' next time slot is running.
   private var isPaced = false
   private var links: [Int32: Link] = [:]
+  /// The groups whose VIPs get their first frames while they are being added.
+  private var arrivals: [WireID: Arrival] = [:]
   private(set) var conflicts: ConflictWatch?
   /// When another host was last heard to have an address of this node.
   private var duplicateHeardAt: Instant?
+
+  private final class Arrival: Sendable {
+    let isCancelled = Atomic<Bool>(false)
+  }
 
   init(_ kernel: Kernel, _ journal: JournalService) { (self.kernel, self.journal) = (kernel, journal) }
 
@@ -34,11 +41,12 @@ final class Neighbours: HostService {
         send(ARPQueue.Frame(kind: .request, address: address, group: group), for: driver)
       }
     }
+    let lacksFirstFrames: Bool = isFirst && arrivals.removeValue(forKey: group) == nil
     if !others.isEmpty {
       let round = AnnouncementQueue.Round(group: group, addresses: others)
       switch queue.add(round, isFirst: isFirst) {
       case .send: send(round, isBrief: false, for: driver)
-      case .sendFirstFrames: send(round, isBrief: true, for: driver)
+      case .sendFirstFrames: if lacksFirstFrames { send(round, isBrief: true, for: driver) }
       case .wait: break
       }
     }
@@ -47,8 +55,23 @@ final class Neighbours: HostService {
     awaitSlot(for: driver)
   }
 
+  /// Sends the first frames for VIPs as soon as the kernel has added them. The group's first round then leaves those out.
+  func announce(arriving addresses: [VirtualAddress], of group: WireID, for driver: NodeDriver) {
+    let arrival: Arrival = arrivals[group] ?? Arrival()
+    arrivals[group] = arrival
+    // A kernel that hangs may get to this when the group is long served elsewhere. The first round reports any failure.
+    kernel.announce(
+      split(addresses, of: group, for: driver).others,
+      on: interfaces(of: group, for: driver),
+      isBrief: true,
+      if: { !arrival.isCancelled.load(ordering: .relaxed) },
+      completion: { _ in }
+    )
+  }
+
   /// Cancels the queued announcements of VIPs that are about to leave this host.
   func forget(_ addresses: [VirtualAddress], of group: WireID) {
+    if let arrival = arrivals.removeValue(forKey: group) { arrival.isCancelled.store(true, ordering: .relaxed) }
     queue.remove(addresses, of: group)
     arpQueue.remove(addresses)
   }

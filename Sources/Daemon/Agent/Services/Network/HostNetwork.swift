@@ -8,6 +8,7 @@ import Journal
 import LinuxNetwork
 import NIOCore
 import Settings
+import Synchronization
 import System
 
 /// Adds and removes the node's VIPs, and reports external network changes to it. Used on the heartbeat loop only.
@@ -78,16 +79,31 @@ final class HostNetwork {
   }
 
   /// Adds or removes VIPs on this host. The result reaches the node as an input.
+  ///
+  /// - Parameter afterPortion: If given, the VIPs change a portion at a time, and this may queue work behind each.
   func change(
     _ addresses: [VirtualAddress],
     present isToBePresent: Bool,
     _ request: (group: WireID, operation: UInt64),
-    for driver: NodeDriver
+    for driver: NodeDriver,
+    afterPortion: (([VirtualAddress]) -> Void)? = nil
   ) {
     let bound = NIOLoopBound((network: self, driver: driver), eventLoop: driver.eventLoop)
     let begun = BootClock.now
     if !isToBePresent { view.expectRemoval(of: addresses) }
-    kernel.change(addresses, present: isToBePresent, for: driver.addressLifetime.valid) { [answers, kernel] failure in
+    let lifetime: Duration = driver.addressLifetime.valid
+    let firstFailure = Mutex<String?>(nil)
+    var rest: ArraySlice<VirtualAddress> = addresses[...]
+    while let afterPortion, rest.count > Group.portion {
+      let portion = Array(rest.prefix(Group.portion))
+      rest = rest.dropFirst(Group.portion)
+      kernel.change(portion, present: isToBePresent, for: lifetime) { failure in
+        firstFailure.withLock { (first: inout String?) in first = first ?? failure }
+      }
+      afterPortion(portion)
+    }
+    defer { afterPortion?(Array(rest)) }
+    kernel.change(Array(rest), present: isToBePresent, for: lifetime) { [answers, kernel] failure in
       let answer = Answer(
         group: request.group,
         operation: request.operation,
@@ -95,7 +111,7 @@ final class HostNetwork {
         isToBePresent: isToBePresent,
         took: BootClock.now - begun,
         removalBegan: isToBePresent ? nil : kernel.removalBegan,
-        failure: failure
+        failure: firstFailure.withLock { $0 } ?? failure
       )
       if answers.add(answer) { bound.execute { (network, driver) in network.handOver(answers.takeAll(), to: driver) } }
     }

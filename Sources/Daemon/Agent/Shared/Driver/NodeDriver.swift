@@ -115,6 +115,7 @@ final class NodeDriver: HeartbeatReceiver {
   func awaitsHooks(in group: WireID) -> Bool { ask { $0.awaitsHooks(in: group) } }
   /// Whether this node holds the group's VIPs.
   func holds(_ group: WireID) -> Bool { node.ask(group) { $0.isHolding } ?? false }
+  func servesInPortions(_ group: WireID) -> Bool { node.ask(group) { $0.servesInPortions } ?? false }
   /// Whether a group is an anycast group that clients reach on another node.
   func isServedElsewhere(_ group: WireID) -> Bool { node.ask(group) { $0.isReachableElsewhere } ?? false }
   /// Returns a group's settings, or nil if the group is not configured.

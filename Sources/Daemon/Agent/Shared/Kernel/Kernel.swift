@@ -88,6 +88,7 @@ final class Kernel: Sendable {
     let interfaces: [String]
     let isBrief: Bool
     let form: ARPFrame.Form
+    let isWanted: @Sendable () -> Bool
     let completion: @Sendable (String?) -> Void
   }
 
@@ -149,16 +150,25 @@ final class Kernel: Sendable {
   ///   - interfaces: The interfaces to announce on; if empty, each address's own interface.
   ///   - isBrief: Whether one frame is enough for each.
   ///   - form: The form of that one frame in IPv4.
+  ///   - isWanted: Asked on the kernel thread when the announcement's turn has come.
   func announce(
     _ addresses: [VirtualAddress],
     on interfaces: [String],
     isBrief: Bool,
     form: ARPFrame.Form = .request,
+    if isWanted: @escaping @Sendable () -> Bool = { true },
     completion: @escaping @Sendable (String?) -> Void
   ) {
     submit(
       .announcement(
-        Announcement(addresses: addresses, interfaces: interfaces, isBrief: isBrief, form: form, completion: completion)
+        Announcement(
+          addresses: addresses,
+          interfaces: interfaces,
+          isBrief: isBrief,
+          form: form,
+          isWanted: isWanted,
+          completion: completion
+        )
       )
     )
   }
@@ -251,7 +261,7 @@ final class Kernel: Sendable {
 
   private func carryOut(_ announcement: Announcement, _ targets: inout AnnouncementTargets) {
     // A late announcement would draw traffic to a host that does not answer.
-    guard isTimely else { return }
+    guard isTimely, announcement.isWanted() else { return }
     let (addresses, interfaces) = (announcement.addresses, announcement.interfaces)
     let forms: [ARPFrame.Form] = announcement.isBrief ? [announcement.form] : ARPFrame.Form.allCases
     let failures = announcer.announce(table.placed(addresses), on: interfaces, as: forms, &targets)
