@@ -1,6 +1,8 @@
 // A standby whose probe reaches a container, while it would forward no client there.
 
+import Control
 import Drill
+import FoundationEssentials
 import Testbed
 import Testing
 
@@ -80,6 +82,27 @@ extension BatonTests {
         try run("nft delete table inet own", on: pair.beta)
         try pair.wait(for: "its withdrawal") { vips() == [nil, nil] }
         #expect(try pair.baton(pair.alpha, "maintenance", "on", "--wait").status == 0)
+      }
+    }
+
+    @Test func `the report doubts the time in which the master does not forward, and not a standby's`() throws {
+      try Cluster.inLab { pair in
+        for host in pair.hosts {
+          try publish(on: host)
+          try pair.write(plan, on: host)
+          try pair.start(on: host)
+        }
+        try pair.waitUntilSettled(master: pair.alpha)
+        func periods(on host: Host) -> [UncertainPeriod] {
+          let text: String = (try? pair.baton(host, "report", "--json").output) ?? ""
+          let reports = try? JSONDecoder().decode([AvailabilityReport].self, from: Data(text.utf8))
+          return (reports?.first?.uncertain ?? []).filter { $0.cause.contains("does not forward") }
+        }
+        for host in pair.hosts { try run(wall, on: host) }
+        try pair.wait(for: "an open period") { pair.hosts.allSatisfy { periods(on: $0).map(\.until) == [nil] } }
+        try run("nft delete table inet own", on: pair.alpha)
+        try pair.wait(for: "its end") { pair.hosts.allSatisfy { periods(on: $0).last?.until != nil } }
+        #expect(periods(on: pair.beta).map { $0.cause.hasPrefix("master alpha") } == [true])
       }
     }
   }

@@ -28,7 +28,7 @@ func `five of the longest notes about VIPs arrive whole, in a datagram that ever
   #expect(bytes.count <= Heartbeat.safeSize)
 }
 
-@Test(arguments: [(UInt8(0), 13, UInt8(0)), (8, 14, 0), (4, 14, 1)])
+@Test(arguments: [(UInt8(0), 13, UInt8(0)), (10, 14, 0), (4, 14, 1)])
 func `a note about VIPs that is cut short or of a later kind is left out`(kind: UInt8, length: Int, addresses: UInt8) {
   var value = [UInt8](repeating: 0, count: length)
   (value[0], value[length - 1]) = (kind, addresses)

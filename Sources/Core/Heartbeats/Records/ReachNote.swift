@@ -14,8 +14,7 @@ package struct ReachNote: Hashable, Codable, Sendable {
     case done
     /// The sender has no finding about the group any more.
     case cleared
-    /// The master's own address answers the sender, and the VIP does not. A sender that names itself as master does not
-    /// forward the VIP's clients to its containers, whatever its state.
+    /// The master's own address answers the sender, and the VIP does not.
     case unanswered
     /// The VIP answers ARP or neighbour discovery, but no ping.
     case unpinged
@@ -23,6 +22,10 @@ package struct ReachNote: Hashable, Codable, Sendable {
     case addressQuery
     /// The reply of a master that holds the VIP. Its own address follows the VIP.
     case addressReply
+    /// The sender does not forward the VIP's clients to its containers, whatever its state.
+    case unforwarded
+    /// The sender forwards the group's clients again.
+    case forwarded
   }
 
   package let kind: Kind

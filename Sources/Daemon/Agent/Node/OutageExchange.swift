@@ -31,7 +31,7 @@ final class OutageExchange {
   private var routed: Set<IPAddress.Family> = []
   private var unready = UnreadyMasters()
   private var hookTimer: Scheduled<Void>?
-  /// The groups with a VIP that a standby cannot reach.
+  /// The groups with a VIP that a standby cannot reach, or whose clients this master does not forward.
   private var unanswered: [String: (since: Instant, cause: OutageCause)] = [:]
   /// The configured groups, with which a reload is compared.
   private var configured: [GroupSettings] = []

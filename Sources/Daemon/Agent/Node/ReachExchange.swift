@@ -38,7 +38,7 @@ final class ReachExchange: ReachMessenger {
   private let outages: OutageExchange
   private var verdicts: [Key: Verdict] = [:]
   /// The VIPs whose clients a node would not forward to its containers, by its own account.
-  private var unforwarded: [Key: (vip: IPAddress, expires: Instant)] = [:]
+  private var unforwarded: [Key: (vip: IPAddress, since: Instant, expires: Instant)] = [:]
   private var waits: [Wait] = []
   /// The latest requests of peers, which repeat them until they hear the result.
   private var served: [(number: UInt32, isDone: Bool)] = []
@@ -140,10 +140,13 @@ final class ReachExchange: ReachMessenger {
         waits[index].awaited.remove(sender)
       }
       review(driver)
-    case .cleared where note.master == WireID(name: sender): unforwarded[Key(group: note.group, asker: sender)] = nil
-    case .unanswered where note.master == WireID(name: sender):
+    case .forwarded:
+      if unforwarded.removeValue(forKey: Key(group: note.group, asker: sender)) != nil { setTimer(driver) }
+    case .unforwarded:
       guard driver.settings(of: note.group) != nil, let vip = note.addresses.first else { return }
-      unforwarded[Key(group: note.group, asker: sender)] = (vip, now + Self.lifetime)
+      let key = Key(group: note.group, asker: sender)
+      unforwarded[key] = (vip, unforwarded[key]?.since ?? now, now + Self.lifetime)
+      setTimer(driver)
     case .cleared:
       if verdicts.removeValue(forKey: Key(group: note.group, asker: sender)) != nil { setTimer(driver) }
     case .unanswered, .unpinged:
@@ -226,6 +229,12 @@ final class ReachExchange: ReachMessenger {
       }
       signs[name] = (finding.since, OutageCause(.environment, finding.report.summary))
     }
+    let here: String = driver.settings.node.name
+    for (key, entry) in unforwarded where key.asker == here {
+      guard let status = driver.status(of: key.group), status.state == .master else { continue }
+      let cause = OutageCause(.environment, "master \(here) does not forward clients of \(entry.vip) to its container")
+      signs[status.settings.name] = (max(entry.since, status.since), cause)
+    }
     outages.note(unanswered: signs, for: driver)
   }
 
@@ -233,6 +242,7 @@ final class ReachExchange: ReachMessenger {
   private func review(_ driver: NodeDriver, repeatsRequests: Bool = false) {
     let now: Instant = BootClock.now
     verdicts = verdicts.filter { now < $0.value.expires }
+    unforwarded = unforwarded.filter { now < $0.value.expires }
     record(driver)
     let peers: [String] = listeners(driver).map { driver.settings.nodes[$0].name }
     for var wait in exchange(&waits, with: []) {

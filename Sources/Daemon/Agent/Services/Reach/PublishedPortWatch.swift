@@ -92,10 +92,9 @@ final class PublishedPortWatch: HostService {
   }
 
   private func publish(cleared: [String], _ driver: NodeDriver) {
-    let here = WireID(name: driver.settings.node.name)
-    var notes: [ReachNote] = cleared.map { ReachNote(.cleared, group: WireID(name: $0), master: here) }
+    var notes: [ReachNote] = cleared.map { ReachNote(.forwarded, group: WireID(name: $0)) }
     for (group, vip) in vips {
-      notes.append(ReachNote(.unanswered, group: WireID(name: group), master: here, addresses: [vip]))
+      notes.append(ReachNote(.unforwarded, group: WireID(name: group), addresses: [vip]))
     }
     if !notes.isEmpty, !isStopped { messenger?.publish(notes, for: driver) }
   }
