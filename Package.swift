@@ -140,6 +140,7 @@ let package = Package(
       ]
     ),
     platform.library("Control", ["Base", "Health", "System"]),  // messages, reports and metrics
+    platform.library("Listening", [nioCore]),  // shared by the servers
 
     // Daemon is batond: the agent and its three sibling processes.
     daemon.library(
@@ -167,7 +168,7 @@ let package = Package(
       "ControlServer",
       [
         "Base", "BGP", "Cloud", "ConfigFile", "Connections", "Control", "Election", "Health", "Heartbeats", "Journal",
-        "LinuxNetwork", "Probes", "Recording", "Settings", "System", nioCore, nioPosix,
+        "LinuxNetwork", "Listening", "Probes", "Recording", "Settings", "System", nioCore, nioPosix,
       ]
     ),
     daemon.library(
@@ -201,8 +202,8 @@ let package = Package(
     tools.library(
       "StatusServer",
       [
-        "Base", "ConfigFile", "Control", "Sodium", "System", httpTypes, hummingbird, hummingbirdTLS, logging,
-        nioCore, nioHTTPTypes, nioPosix, nioSSL,
+        "Base", "ConfigFile", "Control", "Listening", "Sodium", "System", httpTypes, hummingbird, hummingbirdTLS,
+        logging, nioCore, nioHTTP1, nioHTTPTypes, nioPosix, nioSSL,
       ],
       embedding: ["Page/page.css", "Page/page.js", "Page/actions.css", "Page/actions.js", "openapi.json"]
     ),
@@ -292,7 +293,10 @@ let package = Package(
     unit.tests("SodiumTests", ["Sodium"]),
     unit.tests(
       "StatusServerTests",
-      ["Base", "ConfigFile", "Control", "StatusServer", httpTypes, hummingbird, nioConcurrency, nioCore]
+      [
+        "Base", "ConfigFile", "Control", "StatusServer", httpTypes, hummingbird, nioConcurrency, nioCore, nioEmbedded,
+        nioHTTP1, nioHTTPTypes,
+      ]
     ),
     unit.tests("SupervisionTests", ["Base", "Election", "Supervision"]),
     unit.tests("VRRPTests", ["Base", "VRRP"]),

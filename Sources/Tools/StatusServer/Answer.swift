@@ -47,10 +47,9 @@ struct Refusal: Error {
     self.init(.serviceUnavailable, Failure(.noAnswer, error.description, hint: error.hint))
   }
 
-  var response: Response {
-    let text = printable((try? JSONText.line(failure)) ?? "")
-    return Response(status, "application/json", Array((text + "\n").utf8), also: headers)
-  }
+  var json: String { printable((try? JSONText.line(failure)) ?? "") + "\n" }
+
+  var response: Response { Response(status, "application/json", json.utf8, also: headers) }
 }
 
 extension Failure.Code {

@@ -3,6 +3,7 @@
 import ConfigFile
 import HummingbirdCore
 import HummingbirdTLS
+import Listening
 import Logging
 import NIOCore
 import NIOPosix
@@ -10,10 +11,8 @@ import NIOSSL
 import System
 
 package struct WebServer: Sendable {
-  /// The most connections at once; others wait.
-  private static let connectionLimit = 512
-  /// The most bytes in the head of a request.
-  private static let headerLimit = 16 << 10
+  /// The most sockets at once, with those of clients that are being refused. It fits into 1,024 descriptors.
+  private static let socketLimit: Int = ConnectionGuard.connectionLimit + 256
   /// How long a connection may wait for a request, or for the whole head of one.
   private static let idleLimit = TimeAmount.seconds(30)
 
@@ -44,18 +43,19 @@ package struct WebServer: Sendable {
       token: configuration.token.map(TokenCheck.init),
       hosts: HostHeaderCheck(configuration)
     )
+    let connections = ConnectionCount()
     let channel = HTTP1Channel(
       responder: { [agent] request, writer, _ in
         let response = await responder.respond(to: request, seeing: agent.view)
         try await writer.write(response: response.head, body: response.body)
       },
       configuration: HTTP1Channel.Configuration(
-        additionalChannelHandlers: [ConnectionGuard()],
+        additionalChannelHandlers: [ConnectionGuard(connections)],
         idleTimeout: Self.idleLimit,
         httpDecoderConfiguration: .init(
-          maxHeaderFieldSize: Self.headerLimit,
-          maxHeaderListSize: Self.headerLimit,
-          maxHeaderFieldCount: 100
+          maxHeaderFieldSize: ConnectionGuard.sizeLimit,
+          maxHeaderListSize: ConnectionGuard.sizeLimit,
+          maxHeaderFieldCount: ConnectionGuard.fieldLimit
         )
       )
     )
@@ -81,9 +81,14 @@ package struct WebServer: Sendable {
       childChannelSetup: channel,
       configuration: ServerConfiguration(
         address: .hostname("\(listen.address)", port: Int(listen.port)),
-        availableConnectionsDelegate: MaximumAvailableConnections(Self.connectionLimit, logger: logger)
+        availableConnectionsDelegate: MaximumAvailableConnections(Self.socketLimit, logger: logger)
       ),
-      onServerRunning: { began($0.localAddress?.port) },
+      onServerRunning: { (listener: any Channel) in
+        try? await listener.eventLoop.submit {
+          try listener.pipeline.syncOperations.addHandler(AcceptPause(), position: .first)
+        }.get()
+        began(listener.localAddress?.port)
+      },
       eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
       logger: logger
     )

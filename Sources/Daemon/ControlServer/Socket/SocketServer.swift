@@ -8,6 +8,7 @@
 
 import Control
 import Glibc
+import Listening
 import NIOCore
 import NIOPosix
 

@@ -4,12 +4,14 @@
 import NIOCore
 
 /// Stops watching a listening socket for a moment after an error.
-final class AcceptPause: ChannelInboundHandler {
-  typealias InboundIn = any Channel
+package final class AcceptPause: ChannelInboundHandler {
+  package typealias InboundIn = any Channel
 
   private static let length: TimeAmount = .milliseconds(100)
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+  package init() {}
+
+  package func errorCaught(context: ChannelHandlerContext, error: any Error) {
     let channel: any Channel = context.channel
     try? channel.syncOptions?.setOption(.autoRead, value: false)
     context.eventLoop.scheduleTask(in: Self.length) { _ = channel.setOption(.autoRead, value: true) }
