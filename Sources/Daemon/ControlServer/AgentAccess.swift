@@ -9,6 +9,8 @@ import System
 package protocol NodeAccess: Sendable {
   /// Takes a snapshot of the node's current state.
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void)
+  /// Completes once the node's event loop has had a turn.
+  func ping(_ completion: @escaping @Sendable () -> Void)
   /// Hands a group over; answers when that is done, or refused.
   func handover(of group: String, to target: String?, isForced: Bool, answer: @escaping @Sendable (Response) -> Void)
   /// Has the standbys check the VIPs of one group, or of all; completes when a snapshot would show their findings.

@@ -55,6 +55,7 @@ package final class RequestRouter: ControlHandler {
   package func handle(_ request: Request, from peer: ControlPeer, reply: @escaping @Sendable (Response) -> Void) {
     switch request.command {
     case .status(let group, _): report(on: group, reply) { reply(.status($0)) }
+    case .liveness: ask(reply) { $0.ping { reply(.events([])) } }
     case .events(let since, let limit, _, let filter):
       guard filter.reachesBack, since == nil else {
         return journal.find(limit, after: since, matching: filter) { reply(.events($0)) }

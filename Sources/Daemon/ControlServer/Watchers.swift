@@ -62,6 +62,7 @@ package final class Watchers: Sendable {
     state.value.lastNumber += 1
     let number = state.value.lastNumber
     switch command {
+    case .liveness: return showLiveness(send)
     case .events(let since, let limit, _, let filter):
       state.value.watchers[number] = Watcher(scope: .nothing, send: send)
       journal.find(limit, after: since, matching: filter) { [self] past in
@@ -77,6 +78,22 @@ package final class Watchers: Sendable {
       break
     }
     return { [eventLoop, state] in eventLoop.execute { state.value.watchers[number] = nil } }
+  }
+
+  /// Sends a sign of life each second, at a cost that does not depend on the configuration.
+  private func showLiveness(_ send: @escaping Send) -> @Sendable () -> Void {
+    let node: any NodeAccess
+    do throws(Failure) {
+      node = try status.node()
+    } catch {
+      send(encode(.failure(error)))
+      return {}
+    }
+    let line: EncodedResponse = encode(.events([]))
+    let task: RepeatedTask = eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .seconds(1)) { _ in
+      node.ping { send(line) }
+    }
+    return { task.cancel() }
   }
 
   /// Shows a record of the journal, and soon what has become of the status by then.

@@ -70,7 +70,7 @@ final class ScriptedHandler: ControlHandler {
     case .status: reply(.status(.sample()))
     case .why(let group): reply(.failure(.unknownGroup(group, known: ["web"])))
     case .handover, .maintenance, .events, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
-      .resumeFailback, .checkVIPs:
+      .resumeFailback, .checkVIPs, .liveness:
       state.withLock { $0.waiting.append((request, peer, reply)) }
     }
   }

@@ -34,6 +34,7 @@ final class CountingNode: NodeAccess {
 
 extension CountingNode {
   func capture(_ completion: @escaping @Sendable (FlightRecording?) -> Void) { completion(nil) }
+  func ping(_ completion: @escaping @Sendable () -> Void) { completion() }
   func noteDrill(for span: Duration?) {}
   func resumeFailback(of group: String) {}
   func checkVIPs(of group: String?, pings: Bool, completion: @escaping @Sendable () -> Void) { completion() }

@@ -56,6 +56,18 @@ struct WatchersTests {
     }
   }
 
+  @Test func `signs of life come once a second, and cost no look`() {
+    #expect(stage.watch(.liveness).lines.all.map(\.isFailure) == [true], "the node is not there yet")
+    stage.connect()
+    let watcher = stage.watch(.liveness)
+    stage.journal.note(.peerAlive(node: "beta"))
+    for _ in 0..<5 { stage.loop.advanceTime(by: .milliseconds(500)) }
+    watcher.leave()
+    stage.loop.advanceTime(by: .seconds(5))
+    #expect(watcher.lines.all.map(\.isFailure) == [false, false, false])
+    #expect(stage.node.snapshots == 0)
+  }
+
   @Test func `without watchers nobody looks`() {
     stage.connect()
     stage.watch(all).leave()

@@ -34,6 +34,7 @@ struct RequestTests {
       ),
       (.why(group: "a/b\n\"c\""), #"{"command":"why","group":"a/b\n\"c\"","version":1}"#),
       (.checkVIPs(group: "web", pings: true), #"{"command":"check-vips","group":"web","ping":true,"version":1}"#),
+      (.liveness, #"{"command":"status","follow":true,"liveness":true,"version":1}"#),
       (.stats, #"{"command":"stats","version":1}"#),
       (.probes(group: nil), #"{"command":"probes","version":1}"#),
       (.services(group: "web"), #"{"command":"services","group":"web","version":1}"#),

@@ -203,6 +203,8 @@ struct NodeHandle: NodeAccess {
 
   func snapshot(_ completion: @escaping @Sendable (Snapshot) -> Void) { node.execute { completion($0.snapshot) } }
 
+  func ping(_ completion: @escaping @Sendable () -> Void) { node.execute { _ in completion() } }
+
   func noteDrill(for span: Duration?) {
     node.execute { $0.driver.handle(.drill(until: span.map { BootClock.now + $0 })) }
   }

@@ -27,6 +27,11 @@ package struct ControlClient: Sendable {
     return try response(line)
   }
 
+  /// Like `ask`, over a connection that stays open. The command may be sent twice, so it must change nothing.
+  package func ask(_ command: Command, over connection: KeptConnection) throws(ControlError) -> Response {
+    try response(try connection.exchange(try Self.line(for: command), at: path, deadline: Deadline(patience)))
+  }
+
   /// Asks for a stream and hands over each of its answers until `body` returns false or the daemon closes.
   ///
   /// Only the first answer must come within `patience`: the next comes when something happens.

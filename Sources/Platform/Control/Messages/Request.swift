@@ -10,6 +10,9 @@ import FoundationEssentials
 package enum Command: Hashable, Sendable {
   /// The whole cluster, or one group of it; `watch` for a report now and at each change.
   case status(group: String?, watch: Bool)
+  /// Send an empty list of events each second, while the node responds. It travels as a key of `status`, so that 0.5.0,
+  /// which skips the key, answers at the same pace.
+  case liveness
   /// Move a group from its master to the named node, or to the best other one. `force` declares that node's database the true primary.
   case handover(group: String, to: String?, force: Bool = false)
   /// Enter maintenance, for so many seconds or until told otherwise; or leave it.
@@ -42,7 +45,7 @@ package enum Command: Hashable, Sendable {
   /// The word in `command`.
   package var name: String {
     switch self {
-    case .status: "status"
+    case .status, .liveness: "status"
     case .handover: "handover"
     case .maintenance: "maintenance"
     case .events: "events"
@@ -70,7 +73,7 @@ package enum Command: Hashable, Sendable {
   package var isChange: Bool {
     switch self {
     case .handover, .maintenance, .probe, .record, .drain, .reload, .drillMark, .resumeFailback: true
-    case .status, .events, .why, .stats, .probes, .services, .checkVIPs: false
+    case .status, .liveness, .events, .why, .stats, .probes, .services, .checkVIPs: false
     }
   }
 
@@ -87,6 +90,7 @@ package enum Command: Hashable, Sendable {
   package var isStream: Bool {
     switch self {
     case .status(_, let watch): watch
+    case .liveness: true
     case .events(_, _, let follow, _): follow
     case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
       .resumeFailback, .checkVIPs:
@@ -136,6 +140,7 @@ package struct Request: Hashable, Sendable {
     case .status(let group, let watch):
       body.group = group
       body.follow = watch ? true : nil
+    case .liveness: (body.follow, body.liveness) = (true, true)
     case .handover(let group, let to, let force):
       body.force = force ? true : nil
       body.group = group
@@ -191,6 +196,7 @@ package struct Request: Hashable, Sendable {
     token = body.token
     command =
       switch body.command {
+      case "status" where body.follow == true && body.liveness == true: .liveness
       case "status": .status(group: body.group, watch: body.follow ?? false)
       case "handover": .handover(group: try Self.require(body.group, "group"), to: body.to, force: body.force ?? false)
       case "maintenance":
@@ -287,6 +293,7 @@ package struct Request: Hashable, Sendable {
     var since: UInt64?
     var limit: Int?
     var follow: Bool?
+    var liveness: Bool?
     var check: Bool?
     var all: Bool?
     var ping: Bool?
