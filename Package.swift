@@ -311,7 +311,7 @@ let package = Package(
       [
         "Agent", "Balancing", "Base", "BGP", "CLinux", "ConfigFile", "Control", "ControlServer", "Election", "Etcd",
         "Guardian", "Health", "Heartbeats", "Journal", "LinuxNetwork", "Outages", "Probes", "Recording", "Settings",
-        "Speaker", "System", "Testbed", "Wire", logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
+        "Speaker", "StatusServer", "System", "Testbed", "Wire", logging, nioConcurrency, nioCore, nioEmbedded, nioPosix,
       ]
     ),
     integration.tests("DrillTests", ["Base", "Drill", "Election", "Settings"]),

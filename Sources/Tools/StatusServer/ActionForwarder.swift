@@ -19,18 +19,15 @@ final class ActionForwarder: Sendable {
   func answer(
     _ action: Action,
     _ head: HTTPRequest,
-    seeing view: AgentView,
+    at path: String,
     hidesOutput: Bool = true
   ) async throws(Refusal) -> Response {
-    let status: StatusReport
-    do throws(ControlError) { status = try view.current() } catch { throw Refusal(error) }
-    guard status.actions else { throw Refusal(.forbidden, .actionsAreOff) }
     let request = try ActionRequest(action, head)
     defer { running.subtract(1, ordering: .relaxed) }
     guard running.add(1, ordering: .relaxed).newValue <= Self.mostAtOnce else {
       throw Refusal(.serviceUnavailable, Failure(.busy, "too many actions are in progress", hint: "try again"))
     }
-    switch try await Self.ask(request, at: view.path, hidesOutput: hidesOutput).get() {
+    switch try await Self.ask(request, at: path, hidesOutput: hidesOutput).get() {
     case .handover(let report): return try Response(json: report)
     case .maintenance(let outcome): return try Response(json: outcome)
     case .drain(let report): return try Response(json: report)

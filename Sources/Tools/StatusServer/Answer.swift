@@ -42,9 +42,13 @@ struct Refusal: Error {
     self.headers = headers
   }
 
-  /// The agent's state is unknown.
+  /// The agent has not given the report that was asked for.
   init(_ error: ControlError) {
-    self.init(.serviceUnavailable, Failure(.noAnswer, error.description, hint: error.hint))
+    if case .refused(let failure) = error, failure.code == .unknownGroup {
+      self.init(.notFound, failure)
+    } else {
+      self.init(.serviceUnavailable, Failure(.noAnswer, error.description, hint: error.hint))
+    }
   }
 
   var json: String { printable((try? JSONText.line(failure)) ?? "") + "\n" }

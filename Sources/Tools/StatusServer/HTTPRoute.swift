@@ -18,6 +18,16 @@ enum HTTPRoute: Hashable, Sendable {
   /// Something to be done, with the action token.
   case action(Action)
 
+  var need: AgentView.Need {
+    switch self {
+    case .page, .live: .page
+    case .status: .status(group: nil)
+    case .role(let group, _): .status(group: group)
+    case .services: .services
+    case .health, .readiness, .events, .metrics, .description, .action: .nothing
+    }
+  }
+
   /// Nil when the path names nothing.
   init?(path: String) {
     switch path {

@@ -36,6 +36,8 @@ final class LivePage: Sendable {
   }
 
   private let state = Mutex(State())
+  /// Wakes `run`, which rests while there is no viewer.
+  private let arrivals = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   func page(of view: AgentView, at now: ContinuousClock.Instant = .now) -> Page {
     let key = Key(view, at: now)
@@ -50,18 +52,21 @@ final class LivePage: Sendable {
   /// Shows changes to all viewers until the task is cancelled.
   ///
   /// - Parameter look: What is known at the moment.
-  func run(_ look: @Sendable () -> AgentView) async {
-    var shown: Key?
-    var rest = 0
-    while (try? await Task.sleep(for: Self.pace)) != nil {
-      let viewers = state.withLock { $0.viewers.values.map(\.self) }
-      rest -= 1
-      let view = look()
-      let key = Key(view, at: .now)
-      guard !viewers.isEmpty, key != shown || rest <= 0 else { continue }
-      (shown, rest) = (key, Self.beat)
-      let page = page(of: view)
-      for viewer in viewers { viewer.yield(page) }
+  func run(_ look: @Sendable () async -> AgentView) async {
+    for await _ in arrivals.stream {
+      var shown: Key?
+      var rest: Int = 0
+      while (try? await Task.sleep(for: Self.pace)) != nil {
+        let viewers: [AsyncStream<Page>.Continuation] = state.withLock { Array($0.viewers.values) }
+        if viewers.isEmpty { break }
+        rest -= 1
+        let view: AgentView = await look()
+        let key = Key(view, at: .now)
+        guard key != shown || rest <= 0 else { continue }
+        (shown, rest) = (key, Self.beat)
+        let page: Page = page(of: view)
+        for viewer in viewers { viewer.yield(page) }
+      }
     }
   }
 
@@ -73,25 +78,25 @@ final class LivePage: Sendable {
   func stream(from view: AgentView, isWanted: Bool) throws(Refusal) -> Response {
     let headers: HTTPFields = [.contentType: "text/event-stream"]
     guard isWanted else { return Response(status: .ok, headers: headers) }
-    let (pages, number) = try addViewer(view)
+    let pages: AsyncStream<Page> = try addViewer(view)
     return Response(
       status: .ok,
       headers: headers,
-      body: ResponseBody { [self] writer in
-        defer { state.withLock { $0.viewers[number] = nil } }
-        var shown: [String: HTML] = [:]
+      body: ResponseBody { writer in
+        var shown: Page?
         for await page in pages {
-          let news = page.parts.filter { shown[$0.name] != $0.html }
-          for part in news { shown[part.name] = part.html }
-          let text = HTML(news.map(\.html)).text.replacing("\n", with: "\ndata: ")
-          try await writer.write(ByteBuffer(string: "data: \(text)\n\n"))
+          let lines = page.changes(since: shown).text.utf8
+            .split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+          shown = page
+          let event: String = lines.map { "data: \(Substring($0))\n" }.joined() + "\n"
+          try await writer.write(ByteBuffer(string: event))
         }
         try await writer.finish(nil)
       }
     )
   }
 
-  private func addViewer(_ view: AgentView) throws(Refusal) -> (AsyncStream<Page>, number: UInt64) {
+  private func addViewer(_ view: AgentView) throws(Refusal) -> AsyncStream<Page> {
     // A slow viewer skips to the newest page.
     let (pages, viewer) = AsyncStream.makeStream(of: Page.self, bufferingPolicy: .bufferingNewest(1))
     let number = state.withLock { state -> UInt64? in
@@ -106,7 +111,14 @@ final class LivePage: Sendable {
         Failure(.busy, "the limit of \(Self.viewerLimit) live viewers is reached", hint: "try again later")
       )
     }
+    // This also runs if the connection breaks before the body is begun.
+    viewer.onTermination = { [weak self] _ in self?.remove(viewer: number) }
     viewer.yield(page(of: view))
-    return (pages, number)
+    arrivals.continuation.yield()
+    return pages
+  }
+
+  private func remove(viewer number: UInt64) {
+    _ = state.withLock { $0.viewers.removeValue(forKey: number) }
   }
 }

@@ -9,6 +9,7 @@ import struct HummingbirdCore.Response
 
 /// Answers requests from what is known of the agent.
 struct Responder: Sendable {
+  let look: @Sendable (AgentView.Need) async -> AgentView
   let live: LivePage
   let metrics: MetricsSource
   let actions = ActionForwarder()
@@ -17,11 +18,10 @@ struct Responder: Sendable {
   /// Nil to answer under any name.
   var hosts: HostHeaderCheck?
 
-  /// - Parameter view: What is known now.
-  func respond(to request: Request, seeing view: AgentView) async -> Response {
+  func respond(to request: Request) async -> Response {
     var response: Response
     do throws(Refusal) {
-      response = try await answer(request, view)
+      response = try await answer(request)
     } catch {
       response = error.response
     }
@@ -30,7 +30,7 @@ struct Responder: Sendable {
     return request.method == .head ? response.createHeadResponse() : response
   }
 
-  private func answer(_ request: Request, _ view: AgentView) async throws(Refusal) -> Response {
+  private func answer(_ request: Request) async throws(Refusal) -> Response {
     try hosts?.check(request.head.authority)
     guard let route = HTTPRoute(path: request.uri.path) else {
       throw Refusal(.notFound, Failure(.notFound, "no such path", hint: "/openapi.json lists the paths"))
@@ -43,6 +43,7 @@ struct Responder: Sendable {
     }
     // Health checks of baton-web itself need no token.
     if route != .health { try token?.check(request.headers) }
+    let view: AgentView = await look(route.need)
     switch route {
     case .page:
       return Response(
@@ -54,37 +55,35 @@ struct Responder: Sendable {
     case .live: return try live.stream(from: view, isWanted: request.method == .get)
     case .health: return Response(.ok, "text/plain", "ok\n".utf8)
     case .readiness:
-      _ = try current(view)
+      try requireResponse(view)
       return Response(.ok, "text/plain", "ok\n".utf8)
     case .description: return Response(.ok, "application/json", PackageResources.openapi_json)
-    case .status: return try Response(json: try current(view))
+    case .status: return try Response(json: try current(view.status, view))
     case .events:
-      _ = try current(view)
+      try requireResponse(view)
       return try Response(json: try EventQuery(request.uri).select(from: view.events))
-    case .services:
-      let status = try current(view)
-      // An empty list would claim that there are no services, so this is an error until the agent has answered.
-      guard let services = view.services else {
-        throw Refusal(.serviceUnavailable, Failure(.noAnswer, "\(status.node) has not reported its services yet"))
-      }
-      return try Response(json: services)
+    case .services: return try Response(json: try current(view.services, view))
     case .metrics:
       // Do not wait for an agent that is known to be silent.
       let silence = view.problem().map { Metrics.text(silentBecause: $0.description) }
       let text = if let silence { silence } else { await metrics.text() }
       return Response(.ok, Metrics.mediaType, text.utf8)
     case .action(let action):
-      return try await actions.answer(action, request.head, seeing: view, hidesOutput: token == nil)
-    case .role(let name, let state): return try Response(json: try group(name, in: state, try current(view)))
+      try requireResponse(view)
+      return try await actions.answer(action, request.head, at: view.path, hidesOutput: token == nil)
+    case .role(let name, let state):
+      return try Response(json: try group(name, in: state, try current(view.status, view)))
     }
   }
 
-  private func current(_ view: AgentView) throws(Refusal) -> StatusReport {
-    do throws(ControlError) {
-      return try view.current()
-    } catch {
-      throw Refusal(error)
-    }
+  private func requireResponse(_ view: AgentView) throws(Refusal) {
+    if let problem = view.problem() { throw Refusal(problem) }
+  }
+
+  private func current<Report>(_ report: Report?, _ view: AgentView) throws(Refusal) -> Report {
+    try requireResponse(view)
+    guard let report else { throw Refusal(ControlError.unexpected("no report")) }
+    return report
   }
 
   /// The group, when it is in this state here.

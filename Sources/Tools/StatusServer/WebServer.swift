@@ -36,8 +36,10 @@ package struct WebServer: Sendable {
   /// - Throws: Why it cannot listen, or what is wrong with the files for TLS.
   package func run(began: @escaping @Sendable (Int?) -> Void = { _ in }) async throws {
     agent.begin()
+    let reports = AgentReports(agent)
     let live = LivePage()
     let responder = Responder(
+      look: { await reports.view(for: $0) },
       live: live,
       metrics: MetricsSource(path: socket),
       token: configuration.token.map(TokenCheck.init),
@@ -45,8 +47,8 @@ package struct WebServer: Sendable {
     )
     let connections = ConnectionCount()
     let channel = HTTP1Channel(
-      responder: { [agent] request, writer, _ in
-        let response = await responder.respond(to: request, seeing: agent.view)
+      responder: { request, writer, _ in
+        let response = await responder.respond(to: request)
         try await writer.write(response: response.head, body: response.body)
       },
       configuration: HTTP1Channel.Configuration(
@@ -60,7 +62,7 @@ package struct WebServer: Sendable {
       )
     )
     try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { await live.run { agent.view } }
+      group.addTask { await live.run { await reports.view(for: .page) } }
       if let files = configuration.tls {
         let tls = try TLSConfiguration(files)
         group.addTask { try await serve(try TLSChannel(channel, tlsConfiguration: tls), began) }

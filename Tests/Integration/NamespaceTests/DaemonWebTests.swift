@@ -60,6 +60,33 @@ extension BatonTests {
       }
     }
 
+    @Test("A client that exceeds a limit is told so, also while it is still sending")
+    func limits() throws {
+      let script = """
+        import http.client, socket
+        def status(path='/healthz', **more):
+            connection = http.client.HTTPConnection('127.0.0.1', 7113, timeout=5)
+            connection.request('GET', path, **more)
+            answer = connection.getresponse()
+            return answer.status if b'limit of' in answer.read() else 0
+        big = 'x' * 4_000_000
+        print(status('/' + big), status(headers={'A': big}), status(body=big), status(body=iter([big.encode()])))
+        idle = [socket.create_connection(('127.0.0.1', 7113)) for _ in range(520)]
+        for client in idle: client.send(b'GET /healthz HTTP/1.1\\r\\n\\r\\n'); client.recv(999)
+        print(status())
+        """
+      try Cluster.inLab { pair in
+        let server = try pair.startProgram(
+          ["env", "BATON_RUNTIME_DIRECTORY=" + pair.runtime(of: pair.alpha), BatonTests.programs + "/baton-web"],
+          on: pair.alpha
+        )
+        defer { server.end() }
+        try pair.wait(for: "the server") { ask(pair.alpha, "healthz").status == 200 }
+        let said = try Tool.run(["ip", "netns", "exec", pair.alpha.namespace, "python3", "-c", script])
+        #expect(said.split(whereSeparator: \.isWhitespace) == ["431", "431", "413", "413", "503"])
+      }
+    }
+
     /// Asks the server on a host; 0 while there is none.
     private func ask(_ host: Host, _ path: String) -> (status: Int, body: String) {
       let script = """

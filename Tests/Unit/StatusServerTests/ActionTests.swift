@@ -50,15 +50,6 @@ struct ActionTests {
     #expect(try Self.read(.maintenance, "on=true", headers) == .maintenance(on: true, forSeconds: nil))
   }
 
-  @Test func `nothing is forwarded to a daemon without actions`() async throws {
-    let view: AgentView = Sample.view(Sample.status())
-    let head: HTTPRequest = try Self.head("maintenance?on=true", [ActionRequest.tokenHeader: "secret"])
-    let refusal: Refusal? = await #expect(throws: Refusal.self) {
-      _ = try await ActionForwarder().answer(.maintenance, head, seeing: view)
-    }
-    #expect(refusal?.failure == .actionsAreOff)
-  }
-
   @Test func `buttons are shown only where actions are enabled and the status is fresh`() {
     var status: StatusReport = Sample.status()
     #expect(!ActionsPart(status: status, services: nil, isStale: false).html.text.contains("<button"))

@@ -76,7 +76,7 @@ struct PageTests {
 
   @Test func `an agent that never answered leaves no picture`() {
     let view = Sample.view(nil, heard: .seconds(3))
-    #expect(Page(view).parts.map(\.name) == ["verdict"])
+    #expect(Page(view).parts.map(\.name) == ["verdict", "events"])
     #expect(Document.html(Page(view)).text.contains("batond did not answer within 3 s"))
   }
 
@@ -166,6 +166,24 @@ struct PageTests {
     let (first, second) = (try #require(events.first), try #require(events.dropFirst().first))
     #expect(first.hasPrefix("data: <header id=\"verdict\"") && first.contains("<section id=\"groups\""))
     #expect(second.contains("No response from alpha for 5 s") && !second.contains("<section id=\"groups\""))
+  }
+
+  @Test func `a change of one group sends that group, and a change of their order sends the list`() {
+    var status = Sample.status((0..<30).map { Sample.group("g\($0)") })
+    let first = Page(Sample.view(status))
+    #expect(Page(Sample.view(status)).changes(since: first).isEmpty)
+    status.groups[7].reason = "another reason"
+    let text = Page(Sample.view(status)).changes(since: first).text
+    #expect(text.hasPrefix("<li id=\"group-g7\"") && text.ranges(of: "id=\"group").count == 1)
+    status.groups[7].warnings = ["something is wrong"]
+    #expect(Page(Sample.view(status)).changes(since: first).text.contains("<summary>29 healthy groups"))
+  }
+
+  @Test func `a viewer that is never written to keeps no place`() {
+    let live = LivePage()
+    #expect(throws: Never.self) {
+      for _ in 0...LivePage.viewerLimit { _ = try live.stream(from: Sample.view(), isWanted: true) }
+    }
   }
 
   private func page(_ status: StatusReport = Sample.status()) -> String {

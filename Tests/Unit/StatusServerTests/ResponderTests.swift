@@ -94,11 +94,12 @@ struct ResponderTests {
     token: String? = nil
   ) async throws -> (status: Int, headers: HTTPFields, body: String) {
     let responder = Responder(
+      look: { _ in view },
       live: LivePage(),
       metrics: MetricsSource(path: view.path),
       token: token.map(TokenCheck.init)
     )
-    let response = await responder.respond(to: request(method, path, headers), seeing: view)
+    let response = await responder.respond(to: request(method, path, headers))
     return (response.status.code, response.headers, try await text(of: response))
   }
 }

@@ -155,6 +155,7 @@ enum Sample {
   static func view(_ status: StatusReport? = status(), heard age: Duration = .zero) -> AgentView {
     var view = AgentView(path: "/run/baton/control.sock")
     view.status = status
+    view.hasResponded = status != nil
     view.heard = .now - age
     view.services = services()
     view.events = [event(7, "web: init -> backup"), event(8, "web: backup -> master")]

@@ -18,18 +18,20 @@ struct GroupsPart {
     self.availability = Dictionary(availability.map { ($0.group, $0) }, uniquingKeysWith: { first, _ in first })
   }
 
-  var html: HTML {
+  var part: Page.Part {
     let judged = status.groups.map { ($0, $0.findings(on: status.node)) }
-    let unhealthy = judged.filter { !$0.1.isEmpty }.map(item)
-    let healthy = judged.filter { $0.1.isEmpty }.map(item)
+    let lists: [[(GroupReport, [Finding])]] = [judged.filter { !$0.1.isEmpty }, judged.filter { $0.1.isEmpty }]
+    let unhealthy: [HTML] = lists[0].map(item)
+    let healthy: [HTML] = lists[1].map(item)
     let rest: HTML =
       healthy.count > Self.unfolded
       ? "<details id=\"well\"><summary>\(healthy.count) healthy groups</summary><ul class=\"groups\">\(healthy)</ul></details>"
       : "<ul class=\"groups\">\(healthy)</ul>"
-    return """
+    let html: HTML = """
       <section id="groups" aria-labelledby="groups-title"><h2 id="groups-title">Groups</h2>\
       \(unhealthy.isEmpty ? "" : "<ul class=\"groups\">\(unhealthy)</ul>" as HTML)\(healthy.isEmpty ? "" : rest)</section>
       """
+    return Page.Part(name: "groups", html: html, layout: lists.map { $0.map { $0.0.name } }, items: unhealthy + healthy)
   }
 
   private func item(_ group: GroupReport, _ findings: [Finding]) -> HTML {

@@ -29,7 +29,12 @@ extension HTML: ExpressibleByStringInterpolation {
     /// Anything else as the text that it is, in an element or in a quoted attribute.
     mutating func appendInterpolation(_ value: some CustomStringConvertible) {
       // A carriage return would also end a line of the event stream.
-      for scalar in printable(value.description, keepingLines: true).unicodeScalars {
+      let shown: String = printable(value.description, keepingLines: true)
+      // All five characters that need an escape lie in these two ranges.
+      guard shown.utf8.contains(where: { (0x22...0x27).contains($0) || (0x3c...0x3e).contains($0) }) else {
+        return text += shown
+      }
+      for scalar in shown.unicodeScalars {
         switch scalar {
         case "&": text += "&amp;"
         case "<": text += "&lt;"

@@ -10,6 +10,10 @@ struct Page: Sendable {
     /// The `id` of its element.
     let name: String
     let html: HTML
+    /// The ids in each of its lists. While they stay the same, only `items` can differ.
+    var layout: [[String]] = []
+    /// The elements of those lists, which can be replaced by themselves too.
+    var items: [HTML] = []
   }
 
   /// What a browser's tab says.
@@ -24,7 +28,8 @@ struct Page: Sendable {
     let problem = view.problem(at: now)
     guard let status = view.status else {
       title = "no response"
-      parts = [Part(name: "verdict", html: Self.verdict(problem, asked: view.path, title))]
+      let events: [Part] = view.history.isEmpty ? [] : [Part(name: "events", html: EventsPart(view.history).html)]
+      parts = [Part(name: "verdict", html: Self.verdict(problem, asked: view.path, title))] + events
       return
     }
     let stale = problem.map { Staleness(problem: $0, age: view.age(at: now)) }
@@ -39,12 +44,23 @@ struct Page: Sendable {
       ),
       Part(name: "findings", html: Self.list(stale == nil ? headline.findings : headline.allFindings)),
       Part(name: "hosts", html: HostsPart(status: status, findings: headline.allFindings).html),
-      Part(name: "groups", html: GroupsPart(status, view.availability, down: headline.outage?.groups ?? []).html),
+      GroupsPart(status, view.availability, down: headline.outage?.groups ?? []).part,
       Part(name: "routers", html: RoutersPart(status: status).html),
       Part(name: "services", html: ServicesPart(view.services).html),
       Part(name: "actions", html: ActionsPart(status: status, services: view.services, isStale: stale != nil).html),
       Part(name: "events", html: EventsPart(view.history).html),
     ]
+  }
+
+  /// Returns the elements that bring a viewer of an earlier page up to date.
+  func changes(since earlier: Page?) -> HTML {
+    HTML(
+      parts.flatMap { (part: Part) -> [HTML] in
+        guard let old = earlier?.parts.first(where: { $0.name == part.name }) else { return [part.html] }
+        guard !part.items.isEmpty, part.layout == old.layout else { return part.html == old.html ? [] : [part.html] }
+        return zip(part.items, old.items).compactMap { $0 == $1 ? nil : $0 }
+      }
+    )
   }
 
   /// Why the displayed data is out of date, and how old it is.

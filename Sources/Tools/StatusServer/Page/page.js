@@ -7,6 +7,7 @@ const lost = document.getElementById("lost");
 let heard = new Date();
 
 function update(old, fresh) {
+  if (old.isEqualNode(fresh)) return;
   if (old.nodeName !== fresh.nodeName || old.id !== fresh.id) {
     old.replaceWith(fresh);
   } else if (old.nodeType === Node.TEXT_NODE) {
@@ -31,7 +32,7 @@ function show(html) {
   for (const part of [...parts.content.children]) {
     const old = document.getElementById(part.id);
     if (old) update(old, part);
-    else document.querySelector("main").append(part);
+    else document.querySelector("main").insertBefore(part, document.getElementById("events"));
   }
   document.title = document.getElementById("verdict").dataset.title;
 }
