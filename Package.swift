@@ -121,7 +121,8 @@ let package = Package(
     core.library("BGP", ["Base"]),
     core.library("Cloud", ["Base", "Settings"]),
     core.library("Outages", ["Base", "Election", "Health", "Heartbeats"]),  // who measures which outage
-    core.library("Recording", ["Base", "Election", "Health", "Wire"]),  // flight recordings
+    core.library("Trees", ["Base"]),  // any Codable value as bytes or JSON
+    core.library("Recording", ["Base", "Election", "Health", "Trees", "Wire"]),  // flight recordings
 
     // Platform speaks to Linux, and reads files and the control socket.
     .target(name: "CLinux", path: "Sources/Platform/CLinux"),
@@ -139,7 +140,7 @@ let package = Package(
         "VRRP",
       ]
     ),
-    platform.library("Control", ["Base", "Health", "System"]),  // messages, reports and metrics
+    platform.library("Control", ["Base", "Health", "System", "Trees"]),  // messages, reports and metrics
     platform.library("Listening", [nioCore]),  // shared by the servers
 
     // Daemon is batond: the agent and its three sibling processes.
@@ -286,7 +287,7 @@ let package = Package(
     ),
     unit.tests("OutagesTests", ["Base", "Election", "Health", "Outages"]),
     unit.tests("ProtocolsTests", ["Protocols"]),
-    unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation"]),
+    unit.tests("RecordingTests", ["Base", "Election", "Health", "Recording", "Simulation", "Trees"]),
     unit.tests("RehearsalTests", ["Base", "ConfigFile", "Control", "Rehearsal", "Rollout", "Settings", "System"]),
     unit.tests("RolloutTests", ["Base", "ConfigFile", "Control", "Rollout", "Settings", "System"]),
     unit.tests("SimulationTests", ["Base", "Election", "Settings", "Simulation"], exclude: ["Scenarios"]),

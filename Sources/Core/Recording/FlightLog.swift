@@ -6,6 +6,7 @@
 import Base
 import Election
 import Health
+import Trees
 import Wire
 
 /// Writes turns as bytes.
@@ -173,12 +174,12 @@ package struct FlightTurn: Hashable, Sendable {
 package enum StateCoding {
   package static func encode(_ value: some Encodable) throws -> [UInt8] {
     var writer = TreeWriter()
-    writer.write(try tree(of: value))
+    writer.write(try Tree(of: value))
     return writer.bytes
   }
 
   package static func decode<Value: Decodable>(_ type: Value.Type, from bytes: ArraySlice<UInt8>) throws -> Value {
     var reader = TreeReader(bytes)
-    return try value(type, from: try reader.tree())
+    return try reader.tree().value(as: type)
   }
 }

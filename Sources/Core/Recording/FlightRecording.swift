@@ -3,6 +3,7 @@
 
 import Base
 import Election
+import Trees
 
 /// A recorded part of a node's life.
 package struct FlightRecording: Sendable {
@@ -45,7 +46,7 @@ package struct FlightRecording: Sendable {
     return writer.bytes
   }
 
-  package init(_ bytes: [UInt8]) throws(RecordingError) {
+  package init(_ bytes: [UInt8]) throws(TreeError) {
     guard bytes.starts(with: Self.magic) else { throw .damaged("it is no flight record") }
     var reader = TreeReader(bytes[Self.magic.count...])
     version = String(decoding: try reader.content(), as: UTF8.self)

@@ -3,6 +3,8 @@
 // The node only ever compares these. So each is replaced by a number, equal ones by the same, and the recording still replays.
 // It works on trees, not on typed values, because an agent of another version may have made the recording.
 
+import Trees
+
 /// Replaces the secrets of one recording.
 struct Redactor {
   private var numbers: [[UInt8]: Int] = [:]

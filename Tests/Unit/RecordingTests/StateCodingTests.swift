@@ -4,6 +4,7 @@ import Base
 import Election
 import Health
 import Testing
+import Trees
 
 @testable import Recording
 @testable import Simulation
@@ -52,7 +53,7 @@ struct StateCodingTests {
   @Test func `what is damaged is refused, and never a trap`() throws {
     let whole = try StateCoding.encode(["web": [1, 2, 300], "mail": []] as [String: [Int]])
     for length in whole.indices {
-      #expect(throws: RecordingError.self) {
+      #expect(throws: TreeError.self) {
         try StateCoding.decode([String: [Int]].self, from: whole[..<length])
       }
     }

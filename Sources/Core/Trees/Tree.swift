@@ -1,10 +1,11 @@
 // A value taken apart, and the bytes for it. Names of fields are written once and referred to by number from then on,
-// so that a thousand groups do not cost a thousand times their names.
+// so that a thousand groups do not cost a thousand times their names. Flight recordings and the packed answers of the
+// control socket use these bytes, and other releases read both, so the format must not change.
 
 import Base
 
 /// What a value is made of.
-enum Tree {
+package enum Tree {
   case none
   case truth(Bool)
   case integer(Int64)
@@ -14,9 +15,11 @@ enum Tree {
   case fields([Field])
   case list([Tree])
 
-  struct Field {
-    let name: String
-    let value: Tree
+  package struct Field {
+    package let name: String
+    package let value: Tree
+
+    package init(name: String, value: Tree) { (self.name, self.value) = (name, value) }
   }
 
   fileprivate enum Tag: UInt8 {
@@ -24,37 +27,39 @@ enum Tree {
   }
 }
 
-/// Why bytes are no recording.
-package enum RecordingError: Error, Hashable, CustomStringConvertible {
+/// Why bytes are no tree, or why a tree is not of the expected type.
+package enum TreeError: Error, Hashable, CustomStringConvertible {
   case damaged(String)
-  /// Another version of this software has made it, whose state has other parts.
-  case version(String)
 
   package var description: String {
     switch self {
     case .damaged(let what): "it is damaged: \(what)"
-    case .version(let version): "it was made by version \(version), and only that one can read it"
     }
   }
 }
 
 /// Writes numbers of any size in as few bytes as they need (LEB128), and trees.
-struct TreeWriter {
-  var bytes: [UInt8] = []
-  private var names: [String: UInt64] = [:]
+package struct TreeWriter {
+  package var bytes: [UInt8] = []
+  private var numbers: [String: Int] = [:]
+  private var names: [String] = []
+  /// The number after the last one written. Objects of one type repeat their names in order, so this saves most hashing.
+  private var expected: Int = 0
 
-  mutating func write(_ value: UInt64) { bytes.append(varint: value) }
+  package init() {}
+
+  package mutating func write(_ value: UInt64) { bytes.append(varint: value) }
 
   /// A number of either sign; small ones take little room.
-  mutating func write(_ value: Int64) { write(UInt64(bitPattern: value << 1 ^ value >> 63)) }
+  package mutating func write(_ value: Int64) { write(UInt64(bitPattern: value << 1 ^ value >> 63)) }
 
   /// Bytes with their count.
-  mutating func write(_ content: some Collection<UInt8>) {
+  package mutating func write(_ content: some Collection<UInt8>) {
     write(UInt64(content.count))
     bytes += content
   }
 
-  mutating func write(_ tree: Tree) {
+  package mutating func write(_ tree: Tree) {
     switch tree {
     case .none: write(tag: .none)
     case .truth(let value): write(tag: value ? .yes : .no)
@@ -69,7 +74,7 @@ struct TreeWriter {
       write(value.bitPattern)
     case .text(let text):
       write(tag: .text)
-      write(Array(text.utf8))
+      write(text.utf8)
     case .fields(let fields):
       write(tag: .fields)
       write(UInt64(fields.count))
@@ -87,40 +92,44 @@ struct TreeWriter {
   private mutating func write(tag: Tree.Tag) { bytes.append(tag.rawValue) }
 
   private mutating func write(name: String) {
-    if let number = names[name] { return write(number) }
-    // The next number says that the name follows.
-    write(UInt64(names.count))
-    write(Array(name.utf8))
-    names[name] = UInt64(names.count)
+    let isExpected: Bool = expected < names.count && names[expected] == name
+    // The next unused number says that the name follows.
+    let number: Int = isExpected ? expected : numbers[name] ?? names.count
+    expected = number + 1
+    write(UInt64(number))
+    guard number == names.count else { return }
+    write(name.utf8)
+    numbers[name] = number
+    names.append(name)
   }
 }
 
 /// Reads what `TreeWriter` has written.
-struct TreeReader {
+package struct TreeReader {
   private var rest: ArraySlice<UInt8>
   private var names: [String] = []
 
-  init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
+  package init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
 
-  var isAtEnd: Bool { rest.isEmpty }
+  package var isAtEnd: Bool { rest.isEmpty }
 
-  mutating func byte() throws(RecordingError) -> UInt8 {
+  package mutating func byte() throws(TreeError) -> UInt8 {
     guard let byte = rest.popFirst() else { throw .damaged("it ends too early") }
     return byte
   }
 
-  mutating func natural() throws(RecordingError) -> UInt64 {
+  package mutating func natural() throws(TreeError) -> UInt64 {
     let isShort: Bool = rest.count < 10
     if let value = rest.takeVarint() { return value }
     throw .damaged(isShort ? "it ends too early" : "a number has too many digits")
   }
 
-  mutating func integer() throws(RecordingError) -> Int64 {
+  package mutating func integer() throws(TreeError) -> Int64 {
     let value = try natural()
     return Int64(bitPattern: value >> 1) ^ -Int64(bitPattern: value & 1)
   }
 
-  mutating func content() throws(RecordingError) -> ArraySlice<UInt8> {
+  package mutating func content() throws(TreeError) -> ArraySlice<UInt8> {
     let count = try natural()
     guard let content = rest.take(Int(clamping: count)) else { throw .damaged("it ends too early") }
     return content
@@ -129,7 +138,7 @@ struct TreeReader {
   /// Several times as deep as the state of a node, and far from the end of the stack.
   private static let deepest = 100
 
-  mutating func tree(depth: Int = 0) throws(RecordingError) -> Tree {
+  package mutating func tree(depth: Int = 0) throws(TreeError) -> Tree {
     guard depth < Self.deepest else { throw .damaged("a value is nested too deeply") }
     guard let tag = Tree.Tag(rawValue: try byte()) else { throw .damaged("an unknown kind of value") }
     switch tag {
@@ -141,8 +150,11 @@ struct TreeReader {
     case .number: return .number(Double(bitPattern: try natural()))
     case .text: return .text(String(decoding: try content(), as: UTF8.self))
     case .fields:
+      let count: UInt64 = try natural()
       var fields: [Tree.Field] = []
-      for _ in 0..<(try natural()) { fields.append(Tree.Field(name: try name(), value: try tree(depth: depth + 1))) }
+      // The count may be damaged, so it is not trusted with much memory.
+      fields.reserveCapacity(Int(min(count, 64)))
+      for _ in 0..<count { fields.append(Tree.Field(name: try name(), value: try tree(depth: depth + 1))) }
       return .fields(fields)
     case .list:
       var items: [Tree] = []
@@ -151,7 +163,7 @@ struct TreeReader {
     }
   }
 
-  private mutating func name() throws(RecordingError) -> String {
+  private mutating func name() throws(TreeError) -> String {
     let number = try natural()
     if number < names.count { return names[Int(number)] }
     guard number == names.count else { throw .damaged("an unknown name") }
