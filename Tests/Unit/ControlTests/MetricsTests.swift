@@ -31,6 +31,23 @@ struct MetricsTests {
     #expect(!text.contains { $0.hasPrefix(#"baton_peer_configuration_matches{cluster="shop",peer="gamma"}"#) })
   }
 
+  @Test func `labels are escaped, and a histogram has its bound last`() {
+    let metric = Metric<String>("m", .histogram, #"A "help" \."#, labels: ["l"]) {
+      [.init($0, spans: .init(count: 3, sum: 1.5, buckets: [(0.25, 1)])), .init("plain", value: 2.0)]
+    }
+    let expected = #"""
+      # HELP m A "help" \\.
+      # TYPE m histogram
+      m_bucket{c="é",l="a\"\\\n",le="0.25"} 1
+      m_bucket{c="é",l="a\"\\\n",le="+Inf"} 3
+      m_sum{c="é",l="a\"\\\n"} 1.5
+      m_count{c="é",l="a\"\\\n"} 3
+      m{c="é",l="plain"} 2
+
+      """#
+    #expect(metric.text(of: "a\"\\\n", common: [("c", "é")]) == expected)
+  }
+
   @Test func `nothing is left of the state of an agent that does not answer`() {
     let text = Metrics.text(silentBecause: "batond is not running:\nnobody answers")
     #expect(lines(text).filter { !$0.hasPrefix("#") } == ["baton_up 0"])

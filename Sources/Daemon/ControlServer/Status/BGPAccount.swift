@@ -31,9 +31,9 @@ struct BGPAccount {
     return result
   }
 
-  /// The VIPs of a group that a router has from this node; nil for a group without `bgp`.
-  func announced(in group: GroupStatus) -> Set<VirtualAddress>? {
-    group.settings.delivery.bgp.map { _ in Set(group.announced.filter { carried.contains($0.address.family) }) }
+  /// The VIPs of a group that a router has from this node.
+  func announced(in group: GroupStatus) -> Set<VirtualAddress> {
+    Set(group.announced.filter { carried.contains($0.address.family) })
   }
 
   private func report(on peer: BGPPeer) -> BGPSessionReport {

@@ -10,7 +10,8 @@ import Journal
 import Settings
 
 extension Snapshot {
-  func report(group: GroupStatus, _ probeChanges: [ProbeName: Timestamp]) -> GroupReport {
+  /// - Parameter accounts: One for each node.
+  func report(group: GroupStatus, _ accounts: [HostAccount], _ probeChanges: [ProbeName: Timestamp]) -> GroupReport {
     let name = group.settings.name
     let ofRouters: [String] = routerWarnings[WireID(name: name)] ?? []
     let suspects: [String] = group.unheardMasters.map { settings.nodes[$0].name }
@@ -18,7 +19,6 @@ extension Snapshot {
     let master: String? = group.master.map { settings.nodes[$0].name } ?? group.router.map { "\($0)" }
     let blocked: [String] = unheard.map { [GroupReport.blockedHeartbeats(of: $0)] } ?? []
     let ofHost: [String] = missingVotes(in: group) + hindrances(of: group) + gaps(of: group) + missingRouting(of: group)
-    let accounts: [HostAccount] = settings.nodes.indices.map { HostAccount($0, self) }
     let ofHooks: [String] = accounts.flatMap { $0.hookWarnings(in: group) + $0.programWarnings(in: group) }
     let ranking: [Int] = group.ranking(of: settings.nodes)
     var report = GroupReport(
@@ -33,7 +33,7 @@ extension Snapshot {
       since: wallClock(group.since),
       preempt: group.settings.preempt,
       safety: group.settings.vrrp == nil ? GroupReport.Safety(rawValue: group.settings.safety.rawValue) : .vrrp,
-      votes: group.votes.map(self.report(votes:)),
+      votes: group.votes.map { self.report(votes: $0, accounts) },
       nodes: accounts.indices.compactMap { index in
         self.report(node: index, in: group).map { accounts[index].completing($0, in: group, ranking: ranking) }
       },
@@ -100,7 +100,8 @@ extension Snapshot {
   }
 
   private func addresses(of group: GroupStatus) -> [VirtualAddressReport] {
-    let announced: Set<VirtualAddress>? = BGPAccount(self).announced(in: group)
+    let announced: Set<VirtualAddress>? =
+      group.settings.delivery.bgp == nil ? nil : BGPAccount(self).announced(in: group)
     return group.settings.virtualAddresses.map { address in
       var report = VirtualAddressReport(
         address: "\(address.address)",
@@ -121,12 +122,12 @@ extension Snapshot {
       && (settings.node.isWitness || group.votes != nil)
   }
 
-  private func report(votes: VoteStatus) -> VoteReport {
+  private func report(votes: VoteStatus, _ accounts: [HostAccount]) -> VoteReport {
     VoteReport(
       majority: votes.majority,
       inForce: votes.isInForce,
       promisedTo: votes.promisedTo.map { settings.nodes[$0].name },
-      others: votes.others.map { HostAccount($0.node, self).completing(report(voter: $0)) },
+      others: votes.others.map { accounts[$0.node].completing(report(voter: $0)) },
       arbiter: votes.arbiter.map(report(arbiter:))
     )
   }

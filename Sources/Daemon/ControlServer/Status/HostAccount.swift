@@ -7,24 +7,24 @@ import Health
 import Heartbeats
 import Settings
 
-/// What one node says of its host, for reports.
-struct HostAccount {
+/// What one node says of its host, for reports. It is a class because a copy for each group would be expensive.
+final class HostAccount {
   private let index: Int
   private let snapshot: Snapshot
   /// Nil for this node.
   private let session: PeerSession?
+  private let host: HostRecord?
 
   /// - Parameter index: The node's position.
   init(_ index: Int, _ snapshot: Snapshot) {
     self.index = index
     self.snapshot = snapshot
     session = snapshot.node.session(with: index)
-  }
-
-  private var host: HostRecord? {
-    let own: HostFacts = snapshot.node.host
-    guard let session else { return HostRecord(keys: own.keys, hasRefusedFile: own.hasRefusedFile) }
-    return session.isAlive ? session.report?.host : nil
+    if let session {
+      host = session.isAlive ? session.report?.host : nil
+    } else {
+      host = HostRecord(keys: snapshot.node.host.keys, hasRefusedFile: snapshot.node.host.hasRefusedFile)
+    }
   }
 
   func completing(_ report: NodeReport) -> NodeReport {
@@ -66,32 +66,33 @@ struct HostAccount {
   /// Adds these facts to the report on the node's part in a group.
   func completing(_ report: GroupNodeReport, in group: GroupStatus, ranking: [Int]) -> GroupNodeReport {
     var report: GroupNodeReport = report
+    let (record, failures): (GroupRecord?, HookSet?) = (group.records[index], self.failures(in: group))
     report.rank = ranking.firstIndex(of: index).map { $0 + 1 }
     // Verdicts are matched by position, so they cannot be read if the probe lists differ.
-    if let list = group.records[index]?.probeList, list != group.settings.probeList {
+    if let list = record?.probeList, list != group.settings.probeList {
       report.probes = report.probes.map { PeerProbeReport(name: $0.name, outcome: .unknown) }
     }
     report.otherRole = otherRole(in: group).map { GroupNodeReport.Role(rawValue: $0.rawValue) }
-    let superseder: WireID? = group.records[index]?.role?.supersededBy
+    let superseder: WireID? = record?.role?.supersededBy
     report.supersededBy = superseder.flatMap { id in snapshot.settings.nodes.first { WireID(name: $0.name) == id }?.name
     }
     report.noStandbyReason = report.otherRole.map { "its database is a \($0)" } ?? noStandbyReason(in: group)
-    report.unrouted = group.settings.delivery.bgp == nil ? nil : group.records[index].map { Int($0.unrouted) }
-    if let record = group.records[index], record.priority > 0, let sessions = record.bgpSessions, sessions.isRanked {
+    report.unrouted = group.settings.delivery.bgp == nil ? nil : record.map { Int($0.unrouted) }
+    if let record, record.priority > 0, let sessions = record.bgpSessions, sessions.isRanked {
       report.establishedSessions = Int(sessions.established)
       report.missingSessions = Int(sessions.missing)
     }
-    report.awaitsHandover = group.records[index]?.awaitsOperator
-    if let loss = group.records[index]?.drainLoss {
+    report.awaitsHandover = record?.awaitsOperator
+    if let loss = record?.drainLoss {
       report.drainLoss = DrainLossReport(connections: loss.connections.map { Int($0) }, cause: loss.cause.text)
     }
-    report.lacksPrograms = failures(in: group).map { $0.programs == .cannotTakeOver }
-    if group.records[index] != nil, host != nil {
+    report.lacksPrograms = failures.map { $0.programs == .cannotTakeOver }
+    if record != nil, host != nil {
       report.unforwardedVIP = snapshot.unforwardedVIPs[WireID(name: group.settings.name)]?[report.node]?.description
     }
-    report.failedHooks = failures(in: group)?.hooks.map(\.rawValue)
-    report.awaitsCloud = group.settings.delivery.provider == nil ? nil : group.records[index]?.awaitsCloud
-    report.providerFails = group.settings.delivery.provider == nil ? nil : failures(in: group)?.hasProvider
+    report.failedHooks = failures?.hooks.map(\.rawValue)
+    report.awaitsCloud = group.settings.delivery.provider == nil ? nil : record?.awaitsCloud
+    report.providerFails = group.settings.delivery.provider == nil ? nil : failures?.hasProvider
     return report
   }
 

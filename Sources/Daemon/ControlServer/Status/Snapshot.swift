@@ -80,9 +80,14 @@ package struct Snapshot: Sendable {
   /// - Parameters:
   ///   - started: When this agent started.
   ///   - probeChanges: When each probe's verdict last changed.
-  ///   - only: The one group to be reported; all when nil.
-  func report(started: Timestamp, probeChanges: [ProbeName: Timestamp], only: String? = nil) -> StatusReport {
-    StatusReport(
+  ///   - isWanted: Selects the groups.
+  func report(
+    started: Timestamp,
+    probeChanges: [ProbeName: Timestamp],
+    where isWanted: (GroupSettings) -> Bool = { _ in true }
+  ) -> StatusReport {
+    let accounts: [HostAccount] = settings.nodes.indices.map { HostAccount($0, self) }
+    return StatusReport(
       time: time,
       cluster: settings.cluster,
       node: settings.node.name,
@@ -94,8 +99,8 @@ package struct Snapshot: Sendable {
       maintenance: MaintenanceReport(on: node.maintenance.isOn, until: node.maintenance.until.map(wallClock)),
       timeout: timeout,
       lease: lease,
-      nodes: settings.nodes.indices.map { HostAccount($0, self).completing(report(node: $0)) },
-      groups: node.groups.filter { only == nil || $0.settings.name == only }.map { report(group: $0, probeChanges) },
+      nodes: accounts.indices.map { accounts[$0].completing(report(node: $0)) },
+      groups: node.groups.compactMap { isWanted($0.settings) ? report(group: $0, accounts, probeChanges) : nil },
       rejectedDatagrams: rejections
     )
   }

@@ -105,18 +105,28 @@ package final class StatusService: Sendable {
 
   /// The report on what was seen.
   ///
-  /// - Parameter group: The one group to report on; all when nil.
+  /// - Parameters:
+  ///   - group: The one group to report on; all when nil.
+  ///   - isWanted: Leaves out the groups that the caller would not read.
   /// - Throws: When there is no such group.
-  package func report(_ snapshot: Snapshot, only group: String? = nil) throws(Failure) -> StatusReport {
+  package func report(
+    _ snapshot: Snapshot,
+    only group: String? = nil,
+    where isWanted: (GroupSettings) -> Bool = { _ in true }
+  ) throws(Failure) -> StatusReport {
     if let group, snapshot.node.group(group) == nil {
       throw .unknownGroup(group, known: snapshot.node.groups.map(\.settings.name))
     }
     journal.noteClock()
     let start: Timestamp = snapshot.time + (started - BootClock.now)
-    var report = snapshot.report(started: start, probeChanges: journal.probeChanges, only: group)
-    for (index, group) in report.groups.enumerated() {
-      for (place, member) in group.nodes.enumerated() where member.state != .master {
-        report.groups[index].nodes[place].lastServed = store.lastServed(group.name, by: member.node)
+    var report = snapshot.report(started: start, probeChanges: journal.probeChanges) {
+      (group == nil || $0.name == group) && isWanted($0)
+    }
+    for index in report.groups.indices {
+      let name: String = report.groups[index].name
+      for place in report.groups[index].nodes.indices where report.groups[index].nodes[place].state != .master {
+        let member: String = report.groups[index].nodes[place].node
+        report.groups[index].nodes[place].lastServed = store.lastServed(name, by: member)
       }
     }
     report.actions = actions.isEnabled

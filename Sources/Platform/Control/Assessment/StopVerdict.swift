@@ -7,16 +7,14 @@ extension StopObstacle {
     leaving: Set<String>,
     losesVIPs: (GroupNodeReport) -> Bool
   ) {
-    let successor: GroupNodeReport? = group.successor(afterStopOf: node)
+    let successor: GroupNodeReport? = group.state == .master ? group.successor(afterStopOf: node) : nil
     if group.state == .master, successor == nil {
       self = group.hasUnknownStandbys ? .unknownStandby : .noStandby
     } else if group.needsVote(of: node, leaving: leaving) {
       self = .noMajority
     } else {
       // This comes last, because `apply` judges it anew by its own file and must still see the other obstacles.
-      guard group.state == .master, let successor, successor.missingAddresses != nil, losesVIPs(successor) else {
-        return nil
-      }
+      guard let successor, successor.missingAddresses != nil, losesVIPs(successor) else { return nil }
       self = .missingAddresses
     }
   }
@@ -25,9 +23,9 @@ extension StopObstacle {
 extension GroupReport {
   /// The node that serves the group once this one has stopped. A stop prefers a node that has all VIPs.
   package func successor(afterStopOf node: String) -> GroupNodeReport? {
-    let unhealthy: [GroupNodeReport]? =
-      standbys.isEmpty && !isAnycast ? nodes.filter { $0.standsByUnhealthy == true } : nil
-    let candidates: [GroupNodeReport] = cover(for: node, among: unhealthy)
+    let healthy: [GroupNodeReport] = standbys
+    let others: [GroupNodeReport] = healthy.isEmpty ? nodes.filter { $0.standsByUnhealthy == true } : healthy
+    let candidates: [GroupNodeReport] = cover(for: node, among: isAnycast ? nil : others)
     return candidates.first { $0.missingAddresses == nil } ?? candidates.first
   }
 
@@ -46,6 +44,11 @@ extension StatusReport {
   /// The running nodes in maintenance. They still vote, but may have been told that they can be rebooted.
   package var nodesInMaintenance: Set<String> {
     Set(nodes.filter { $0.maintenance && ($0.state == .alive || $0.state == .suspect) }.map(\.name))
+  }
+
+  /// How many groups have clients on a node, which is their master or drains.
+  package func groupsServed(by node: String) -> Int {
+    groups.count { $0.master == node || $0.draining(on: node) != nil }
   }
 
   /// The report with `safeToStop` and each `stopObstacle`.

@@ -14,11 +14,11 @@ extension GroupNodeReport {
 
 extension GroupReport {
   /// The nodes that would take the group over, best first.
-  package var standbys: [GroupNodeReport] { backups.filter { $0.eligible == true && $0.lacksPrograms != true } }
+  package var standbys: [GroupNodeReport] { backups { $0.eligible == true && $0.lacksPrograms != true } }
 
   /// The nodes that take it only by `baton handover`, best first.
   package var manualStandbys: [GroupNodeReport] {
-    backups.filter { $0.awaitsHandover == true && $0.lacksPrograms != true }
+    backups { $0.awaitsHandover == true && $0.lacksPrograms != true }
   }
 
   /// The nodes that would take the group over once their database is promoted.
@@ -74,17 +74,17 @@ extension GroupReport {
   /// The master after a failover. A draining node takes the group back even in maintenance, but only while the drain
   /// lasts, so it does not make up for a missing standby.
   fileprivate var nextMaster: GroupNodeReport? {
-    standbys.isEmpty ? firstStandby?.member : backups.first { $0.eligible == true || $0.draining != nil }
+    standbys.isEmpty ? firstStandby?.member : backups { $0.eligible == true || $0.draining != nil }.first
   }
 
   /// Whether the master, or the successor of a master that stops, would have no majority without a node.
   ///
   /// - Parameter leaving: Other voters that may stop at any time. The node that would serve still counts its own vote.
   package func needsVote(of node: String, leaving: Set<String> = []) -> Bool {
-    guard let master else { return false }
+    guard let master, let votes else { return false }
     let candidate: String? = master == node ? nextMaster?.node : master
     let absent: Set<String> = leaving.filter { $0 != candidate }
-    return votes?.hasMajority(for: candidate, without: absent.union([node])) == false
+    return !votes.hasMajority(for: candidate, without: absent.union([node]))
   }
 
   /// The forecast, if the failure of one serving node would take VIPs down.
@@ -95,7 +95,7 @@ extension GroupReport {
     }
     guard let master else { return nil }
     let start = "if \(master) fails now,"
-    if let tried = backups.first(where: { $0.eligible == true }) ?? nextMaster, tried.lacksPrograms == true {
+    if let tried = backups(where: { $0.eligible == true }).first ?? nextMaster, tried.lacksPrograms == true {
       return "\(start) \(tried.node) is tried, but cannot run a hook or provider that the takeover needs"
     }
     guard let next = nextMaster else {

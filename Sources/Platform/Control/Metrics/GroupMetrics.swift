@@ -223,7 +223,7 @@ extension StatsReport {
 
   /// A sample of each group that is to have one master. Alerts that count masters, also older ones, thus leave anycast alone.
   fileprivate func elected(_ value: (GroupReport) -> Double) -> [Metrics.Definition.Sample] {
-    status.groups.filter { !$0.isAnycast }.map { .init($0.name, value: value($0)) }
+    status.groups.compactMap { $0.isAnycast ? nil : .init($0.name, value: value($0)) }
   }
 
   /// A sample of each group.

@@ -67,33 +67,53 @@ package struct Metric<Source>: Sendable {
     let samples = read(source)
     guard !samples.isEmpty else { return "" }
     var text = "# HELP \(name) \(Self.escaped(help))\n# TYPE \(name) \(kind.rawValue)\n"
+    let shared: String = common.reduce(into: "") { Self.append(label: $1.name, $1.value, to: &$0) }
     for sample in samples {
-      let labels = common + zip(labels, sample.labels).map { (name: $0, value: $1) }
+      var list: String = shared
+      for (label, value) in zip(labels, sample.labels) { Self.append(label: label, value, to: &list) }
       switch sample.value {
-      case .number(let number): text += Self.line(name, labels, number)
+      case .number(let number): Self.append(series: name, list, number, to: &text)
       case .spans(let spans):
-        for bucket in spans.buckets {
-          text += Self.line("\(name)_bucket", labels + [("le", Self.text(of: bucket.bound))], Double(bucket.count))
+        let buckets: [(String, UInt64)] = spans.buckets.map { (Self.text(of: $0.bound), $0.count) }
+        for (bound, count) in buckets + [("+Inf", spans.count)] {
+          var bounded: String = list
+          Self.append(label: "le", bound, to: &bounded)
+          Self.append(series: "\(name)_bucket", bounded, Double(count), to: &text)
         }
-        text += Self.line("\(name)_bucket", labels + [("le", "+Inf")], Double(spans.count))
-        text += Self.line("\(name)_sum", labels, spans.sum)
-        text += Self.line("\(name)_count", labels, Double(spans.count))
+        Self.append(series: "\(name)_sum", list, spans.sum, to: &text)
+        Self.append(series: "\(name)_count", list, Double(spans.count), to: &text)
       }
     }
     return text
   }
 
-  private static func line(_ name: String, _ labels: [(name: String, value: String)], _ value: Double) -> String {
-    let list = labels.map { "\($0.name)=\"\(escaped($0.value, quotes: true))\"" }.joined(separator: ",")
-    return "\(name)\(list.isEmpty ? "" : "{\(list)}") \(text(of: value))\n"
+  private static func append(label: String, _ value: String, to list: inout String) {
+    if !list.isEmpty { list += "," }
+    list += label
+    list += "=\""
+    list += escaped(value, quotes: true)
+    list += "\""
+  }
+
+  private static func append(series name: String, _ labels: String, _ value: Double, to text: inout String) {
+    text += name
+    if !labels.isEmpty {
+      text += "{"
+      text += labels
+      text += "}"
+    }
+    text += " \(Self.text(of: value))\n"
   }
 
   /// Whole numbers without a fraction, as far as each of them has a Double of its own.
   private static func text(of number: Double) -> String {
-    number.magnitude < 0x1p53 && number == number.rounded() ? "\(Int64(number))" : "\(number)"
+    number.magnitude < 0x1p53 && number == number.rounded() ? Int64(number).description : number.description
   }
 
   private static func escaped(_ text: String, quotes: Bool = false) -> String {
+    guard
+      text.utf8.contains(where: { $0 == UInt8(ascii: "\\") || $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\"") })
+    else { return text }
     var escaped = ""
     for character in text.unicodeScalars {
       switch character {

@@ -42,8 +42,8 @@ extension Metrics {
     _ value: @escaping @Sendable (ProviderReport) -> Double?
   ) -> Definition {
     Definition(name, kind, help, labels: ["group"]) { stats in
-      stats.status.groups.filter { $0.priority > 0 }.compactMap { group in
-        group.provider.flatMap(value).map { .init(group.name, value: $0) }
+      stats.status.groups.compactMap { group in
+        group.priority > 0 ? group.provider.flatMap(value).map { .init(group.name, value: $0) } : nil
       }
     }
   }

@@ -122,9 +122,14 @@ package struct GroupReport: Codable, Hashable, Sendable {
   /// The nodes that say they serve it.
   package var servers: [String] { nodes.filter { $0.state == .master }.map(\.node) }
 
-  /// The nodes in the backup state, best first.
-  var backups: [GroupNodeReport] {
-    isAnycast ? [] : nodes.filter { $0.state == .backup && $0.node != master }.sorted { $0.order < $1.order }
+  /// The nodes in the backup state that meet a condition, best first.
+  func backups(where isWanted: (GroupNodeReport) -> Bool) -> [GroupNodeReport] {
+    guard !isAnycast else { return [] }
+    // Positions are sorted, because a node's report is expensive to copy.
+    let places: [Int] = nodes.indices.filter {
+      nodes[$0].state == .backup && nodes[$0].node != master && isWanted(nodes[$0])
+    }
+    return places.sorted { nodes[$0].order < nodes[$1].order }.map { nodes[$0] }
   }
 
   package init(
