@@ -108,8 +108,12 @@ package struct TreeWriter {
 package struct TreeReader {
   private var rest: ArraySlice<UInt8>
   private var names: [String] = []
+  private let edit: (String) -> String
 
-  package init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
+  /// - Parameter edit: Changes each text of a tree as it is read.
+  package init(_ bytes: ArraySlice<UInt8>, editingTexts edit: @escaping (String) -> String = { $0 }) {
+    (rest, self.edit) = (bytes, edit)
+  }
 
   package var isAtEnd: Bool { rest.isEmpty }
 
@@ -148,7 +152,7 @@ package struct TreeReader {
     case .integer: return .integer(try integer())
     case .natural: return .natural(try natural())
     case .number: return .number(Double(bitPattern: try natural()))
-    case .text: return .text(String(decoding: try content(), as: UTF8.self))
+    case .text: return .text(edit(String(decoding: try content(), as: UTF8.self)))
     case .fields:
       let count: UInt64 = try natural()
       var fields: [Tree.Field] = []

@@ -7,6 +7,7 @@ import Health
 import Journal
 import NIOCore
 import Probes
+import Settings
 import System
 
 /// Answers requests. Used on the control loop only.
@@ -23,6 +24,7 @@ package final class RequestRouter: ControlHandler {
   private static let diskTimeout: Duration = .milliseconds(500)
   /// How many records `why` shows.
   private static let historyLength = 40
+  private static let hasServices: @Sendable (GroupSettings) -> Bool = { !$0.services.isEmpty }
 
   package init(
     _ status: StatusService,
@@ -62,6 +64,7 @@ package final class RequestRouter: ControlHandler {
       }
       journal.unlessDiskHangs(reply) { reply in journal.find(limit, matching: filter) { reply(.events($0)) } }
     case .why(let group): report(on: group, reply) { [self] in reply(.why(explanation($0))) }
+    case .served(let node): report(on: nil, reply) { reply(.served($0.groupsServed(by: node))) }
     case .stats: count(reply)
     case .checkVIPs(let group, let pings): checkVIPs(of: group, pings: pings, reply)
     case .probes(let group):
@@ -85,11 +88,11 @@ package final class RequestRouter: ControlHandler {
       }
       reload(check, all, peer, reply)
     case .services(let group):
-      look(at: group, reply) { [balancing] report, refusals in
+      look(at: group, where: Self.hasServices, reply) { [balancing] report, refusals in
         balancing.report(report, refusals: refusals) { reply(.services($0)) }
       }
     case .drain(let request):
-      look(at: request.group, reply) { [self] report, refusals in
+      look(at: request.group, where: Self.hasServices, reply) { [self] report, refusals in
         balancing.drainServer(request, report, refusals: refusals) { [self] in note(whetherKept: $0, reply) }
       }
     case .maintenance(let on, let seconds):
@@ -134,13 +137,14 @@ package final class RequestRouter: ControlHandler {
   /// Builds a status report, and passes it on with the routing entries that the kernel has refused.
   private func look(
     at group: String?,
+    where isWanted: @escaping @Sendable (GroupSettings) -> Bool = { _ in true },
     _ reply: @escaping @Sendable (Response) -> Void,
     _ answer: @escaping @Sendable (StatusReport, [RoutingEntry: Errno]) -> Void
   ) {
     status.look { [status] look in
       do throws(Failure) {
         let snapshot = try look.get()
-        answer(try status.report(snapshot, only: group), snapshot.missingRouting)
+        answer(try status.report(snapshot, only: group, where: isWanted), snapshot.missingRouting)
       } catch {
         reply(.failure(error))
       }

@@ -73,7 +73,8 @@ package final class Watchers: Sendable {
     case .status(let group, _):
       state.value.watchers[number] = Watcher(scope: .status(group: group, withArguments: withArguments), send: send)
       status.look { [self] in show($0, to: state.value.watchers[number].map { [$0] } ?? []) }
-    case .why, .stats, .handover, .maintenance, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
+    case .why, .served, .stats, .handover, .maintenance, .probes, .probe, .record, .services, .drain, .reload,
+      .drillMark,
       .resumeFailback, .checkVIPs:
       break
     }

@@ -69,8 +69,8 @@ final class ScriptedHandler: ControlHandler {
     switch request.command {
     case .status: reply(.status(.sample()))
     case .why(let group): reply(.failure(.unknownGroup(group, known: ["web"])))
-    case .handover, .maintenance, .events, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
-      .resumeFailback, .checkVIPs, .liveness:
+    case .handover, .maintenance, .events, .served, .stats, .probes, .probe, .record, .services, .drain, .reload,
+      .drillMark, .resumeFailback, .checkVIPs, .liveness:
       state.withLock { $0.waiting.append((request, peer, reply)) }
     }
   }
@@ -161,13 +161,15 @@ final class RawClient: Sendable {
   }
 
   /// The next answers, at most `count`; fewer when the server closes first.
-  func receive(_ count: Int) throws -> [Response] {
+  func receive(_ count: Int) throws -> [Response] { try receiveLines(count).map { try Response(line: $0) } }
+
+  func receiveLines(_ count: Int) throws -> [[UInt8]] {
     var framer = LineFramer(limit: ControlProtocol.responseLimit)
-    var answers: [Response] = []
+    var answers: [[UInt8]] = []
     var portion = [UInt8](repeating: 0, count: 65_536)
     while answers.count < count {
       if let line = try framer.next() {
-        answers.append(try Response(line: line))
+        answers.append(line)
       } else {
         let received = recv(descriptor, &portion, portion.count, 0)
         guard received > 0 else { break }

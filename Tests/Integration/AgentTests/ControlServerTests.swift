@@ -26,6 +26,15 @@ struct ControlServerRequestTests {
     #expect(try asker.receive(1) == [.handover(handoverReport)])
   }
 
+  @Test func `an answer is packed only for a request that asks for that`() throws {
+    let harness = try ControlServerHarness()
+    let asker = try RawClient(path: harness.socketPath)
+    asker.send(#"{"version":1,"command":"status","packed":true}"# + "\n" + statusLine)
+    let lines = try asker.receiveLines(2)
+    #expect(lines.map { String(decoding: $0.prefix(9), as: UTF8.self) } == [#"{"packed""#, #"{"status""#])
+    #expect(try lines.map { try Response(line: $0) } == [.status(.sample()), .status(.sample())])
+  }
+
   @Test("requests of one connection are answered in their order, the next not before the last is answered")
   func order() throws {
     let harness = try ControlServerHarness()

@@ -40,7 +40,7 @@ struct KeptNameTests {
       .drain(ServerDrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
       .events(since: nil, limit: 1, follow: false, matching: earlier), .reload(check: true, all: true),
       .drillMark(DrillMark(groups: ["web"], seconds: 60)), .resumeFailback(group: "web"),
-      .checkVIPs(group: "web", pings: true),
+      .checkVIPs(group: "web", pings: true), .served(node: "beta"),
     ]
     let coded: [String] = try commands.flatMap { command in
       let keys = try JSONDecoder().decode([String: JSON].self, from: Data(try Request(command).encoded())).keys

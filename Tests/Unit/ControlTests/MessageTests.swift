@@ -35,6 +35,7 @@ struct RequestTests {
       (.why(group: "a/b\n\"c\""), #"{"command":"why","group":"a/b\n\"c\"","version":1}"#),
       (.checkVIPs(group: "web", pings: true), #"{"command":"check-vips","group":"web","ping":true,"version":1}"#),
       (.liveness, #"{"command":"status","follow":true,"liveness":true,"version":1}"#),
+      (.served(node: "b"), #"{"command":"served","node":"b","version":1}"#),
       (.stats, #"{"command":"stats","version":1}"#),
       (.probes(group: nil), #"{"command":"probes","version":1}"#),
       (.services(group: "web"), #"{"command":"services","group":"web","version":1}"#),
@@ -67,8 +68,8 @@ struct RequestTests {
     #expect(failure.code == .unknownCommand)
     #expect(failure.message == #"unknown command "reboot""#)
     #expect(
-      failure.hint == "this batond knows: status, handover, maintenance, events, why, stats, probes, probe, record, "
-        + "services, drain, reload, check-vips, drill-mark, resume-failback"
+      failure.hint == "this batond knows: status, handover, maintenance, events, why, served, stats, probes, probe, "
+        + "record, services, drain, reload, check-vips, drill-mark, resume-failback"
     )
   }
 
@@ -129,7 +130,7 @@ struct RequestTests {
 @Suite("Responses")
 struct ResponseTests {
   static let all: [Response] = [
-    .status(Samples.status), .events(Samples.events), .events([]), .why(Samples.why),
+    .status(Samples.status), .events(Samples.events), .events([]), .why(Samples.why), .served(2),
     .stats(Samples.stats), .probes(Samples.probes), .trial(Samples.trial),
     .services(Samples.services), .drain(Samples.drain),
     .handover(HandoverReport(group: "web", from: nil, to: "beta", term: 13, tookMicroseconds: 1_250)),

@@ -43,15 +43,22 @@ final class Interview {
       kinds[place] = "text"
       return word
     }
-    return try Value(from: Question(place: place, interview: self))
+    let value = try Value(from: Question(place: place, interview: self))
+    // A `@Nullable` property is decoded like any optional, so only its storage, such as `_master`, tells them apart.
+    for case (let label?, is NullableProperty) in Mirror(reflecting: value).children {
+      nullable.insert((place.isEmpty ? "" : "\(place).") + label.dropFirst())
+    }
+    return value
   }
 
   private func first<Words: CaseIterable>(of words: Words.Type) -> Any? { words.allCases.first }
 
   fileprivate func note(_ kind: String, at place: String) { kinds[place] = kind }
-
-  fileprivate func noteNull(at place: String) { nullable.insert(place) }
 }
+
+private protocol NullableProperty {}
+
+extension Nullable: NullableProperty {}
 
 /// One place of the JSON.
 private struct Question: Decoder, SingleValueDecodingContainer {
@@ -72,11 +79,7 @@ private struct Question: Decoder, SingleValueDecodingContainer {
 
   func singleValueContainer() -> any SingleValueDecodingContainer { self }
 
-  func decodeNil() -> Bool {
-    interview.noteNull(at: place)
-    return false
-  }
-
+  func decodeNil() -> Bool { false }
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value { try interview.answer(type, at: place) }
 }
 

@@ -51,7 +51,7 @@ struct JSONTableTests {
           until: .now,
           before: EventPosition(time: .now, sequence: 1)
         )
-      ), .why(group: "web"), .stats, .probes(group: "web"),
+      ), .why(group: "web"), .served(node: "beta"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),
       .drain(ServerDrainRequest(service: "http", group: "web", server: "10.0.0.11", isOn: true, seconds: 60)),
       .reload(check: true, all: true), .checkVIPs(group: "web", pings: true),

@@ -166,7 +166,7 @@ final class ControlServerConnection: ChannelInboundHandler {
       handler.handle(request, from: peer) { response in
         eventLoop.execute {
           let (connection, context) = bound.value
-          connection.handled(number, response, context)
+          connection.handled(number, response, isPacked: request.acceptsPacked, context)
         }
       }
     }
@@ -174,16 +174,22 @@ final class ControlServerConnection: ChannelInboundHandler {
 
   // MARK: Answers
 
-  private func handled(_ number: UInt64, _ response: Response, _ context: ChannelHandlerContext) {
+  private func handled(_ number: UInt64, _ response: Response, isPacked: Bool, _ context: ChannelHandlerContext) {
     // An answer that comes late or twice belongs to no one.
     guard case .handling(let peer, let expected) = state, expected == number else { return }
-    reply(response, to: peer, context)
+    reply(response, to: peer, isPacked: isPacked, context)
   }
 
-  private func reply(_ response: Response, to peer: ControlPeer, _ context: ChannelHandlerContext) {
+  private func reply(
+    _ response: Response,
+    to peer: ControlPeer,
+    isPacked: Bool = false,
+    _ context: ChannelHandlerContext
+  ) {
     state = .replying(peer)
     setTimer(limits.reading, context)
-    write(EncodedResponse(peer.seesArguments ? response : response.withoutArguments), context) { connection, context in
+    let shown: Response = peer.seesArguments ? response : response.withoutArguments
+    write(EncodedResponse(shown, isPacked: isPacked), context) { connection, context in
       // Not at once: an answer may be taken while it is being written, and a thousand short requests in one portion
       // would then nest a thousand calls.
       let bound = NIOLoopBound((connection, context), eventLoop: context.eventLoop)

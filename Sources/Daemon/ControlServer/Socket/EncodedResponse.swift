@@ -12,8 +12,8 @@ package struct EncodedResponse: Sendable {
   let isFailure: Bool
 
   /// Encodes a response, or a failure if it cannot be encoded as JSON.
-  package init(_ response: Response) {
-    switch Result(catching: { () throws(ProtocolError) -> [UInt8] in try response.encoded() }) {
+  package init(_ response: Response, isPacked: Bool = false) {
+    switch Result(catching: { () throws(ProtocolError) -> [UInt8] in try response.encoded(isPacked: isPacked) }) {
     case .success(let bytes):
       line = ByteBuffer(bytes: bytes)
       if case .failure = response { isFailure = true } else { isFailure = false }

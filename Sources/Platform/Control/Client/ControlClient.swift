@@ -1,8 +1,6 @@
 // The client of the control socket. It opens a connection for each request, and its errors tell the user what to do. It
 // blocks, so it must not be used on an event loop.
 
-import Base
-
 package struct ControlClient: Sendable {
   private let expectedPath: String
   /// The socket's path. It is looked up each time, because a witness may start after its client.
@@ -66,7 +64,7 @@ package struct ControlClient: Sendable {
 
   private static func line(for command: Command, token: String? = nil) throws(ControlError) -> [UInt8] {
     do throws(ProtocolError) {
-      return try Request(command, token: token).encoded()
+      return try Request(command, token: token, acceptsPacked: true).encoded()
     } catch {
       throw .unreadable(error)
     }
@@ -75,7 +73,7 @@ package struct ControlClient: Sendable {
   private func response(_ line: [UInt8]) throws(ControlError) -> Response {
     do throws(ProtocolError) {
       guard hidesOutput else { return try Response(line: line) }
-      return try Response(line: ProgramOutput.removed(fromJSON: line)).withoutProviderOutput
+      return try Response(line: line, hidingOutput: true).withoutProviderOutput
     } catch {
       throw UnsupportedRelease(status: line).map(ControlError.tooOld) ?? .unreadable(error)
     }
@@ -96,6 +94,16 @@ extension ControlClient {
     let answer: Response = try client.ask(.checkVIPs(group: group, pings: pings))
     if case .failure(let failure) = answer, failure.code == .unknownCommand { return nil }
     return try answer.statusReport()
+  }
+
+  /// Counts the groups whose clients a node serves.
+  package func groupsServed(by node: String) throws(ControlError) -> Int {
+    switch try ask(.served(node: node)) {
+    case .served(let count): return count
+    // A daemon of 0.5.0 does not count.
+    case .failure(let failure) where failure.code == .unknownCommand: return try status().groupsServed(by: node)
+    case let answer: throw answer.asError
+    }
   }
 
   /// Moves a group; returns when it has moved.
@@ -202,6 +210,7 @@ extension Response {
     case .status: .unexpected("a status")
     case .events: .unexpected("events")
     case .why: .unexpected("an explanation")
+    case .served: .unexpected("a number of groups")
     case .stats: .unexpected("numbers")
     case .probes: .unexpected("probes")
     case .trial: .unexpected("an attempt of a probe")

@@ -27,10 +27,17 @@ package struct Nullable<Value: Codable & Hashable & Sendable>: Codable, Hashable
   }
 }
 
+extension KeyedEncodingContainer {
+  /// The synthesised encoding of a `@Nullable` property calls this, which saves an encoder for each of them.
+  package mutating func encode<Value>(_ nullable: Nullable<Value>, forKey key: Key) throws {
+    if let value = nullable.wrappedValue { try encode(value, forKey: key) } else { try encodeNil(forKey: key) }
+  }
+}
+
 extension KeyedDecodingContainer {
   /// What the synthesised decoding of a `@Nullable` property calls.
   package func decode<Value>(_ type: Nullable<Value>.Type, forKey key: Key) throws -> Nullable<Value> {
-    try decodeIfPresent(type, forKey: key) ?? Nullable(wrappedValue: nil)
+    Nullable(wrappedValue: try decodeIfPresent(Value.self, forKey: key))
   }
 }
 

@@ -1,6 +1,7 @@
 // What can be wrong with a line on the control socket, and the JSON behind Request and Response.
 
 import FoundationEssentials
+import Trees
 
 /// A line that is not a valid message.
 package enum ProtocolError: Error, Hashable, Sendable {
@@ -33,15 +34,9 @@ extension ProtocolError: CustomStringConvertible {
 enum JSONLine {
   /// The object with its newline; keys sorted, so that equal messages are equal lines.
   static func encode(_ value: some Encodable) throws(ProtocolError) -> [UInt8] {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-    do {
-      var line = Array(try encoder.encode(value))
-      line.append(UInt8(ascii: "\n"))
-      return line
-    } catch {
-      throw .unencodable(explain(error))
-    }
+    var line: [UInt8] = try JSONText.bytes(of: value, isIndented: false)
+    line.append(UInt8(ascii: "\n"))
+    return line
   }
 
   static func decode<Value: Decodable>(_ type: Value.Type, from line: [UInt8]) throws(ProtocolError) -> Value {
@@ -70,8 +65,6 @@ enum JSONLine {
     case DecodingError.typeMismatch(let type, let context): "expected \(type)\(place(context.codingPath))"
     case DecodingError.valueNotFound(let type, let context): "expected \(type)\(place(context.codingPath))"
     case DecodingError.dataCorrupted(let context): "\(context.debugDescription)\(place(context.codingPath))"
-    case EncodingError.invalidValue(let value, let context):
-      "\(value) has no JSON form\(place(context.codingPath))"
     default: "\(error)"
     }
   }
@@ -81,15 +74,17 @@ enum JSONLine {
 package enum JSONText {
   /// On one line, for streams; without a newline.
   package static func line(_ value: some Encodable) throws(ProtocolError) -> String {
-    String(decoding: try JSONLine.encode(value).dropLast(), as: UTF8.self)
+    String(decoding: try bytes(of: value, isIndented: false), as: UTF8.self)
   }
 
   /// Indented, for people and pipes; without a final newline.
   package static func pretty(_ value: some Encodable) throws(ProtocolError) -> String {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes, .prettyPrinted]
+    String(decoding: try bytes(of: value, isIndented: true), as: UTF8.self)
+  }
+
+  fileprivate static func bytes(of value: some Encodable, isIndented: Bool) throws(ProtocolError) -> [UInt8] {
     do {
-      return String(decoding: try encoder.encode(value), as: UTF8.self)
+      return try Tree(of: value).json(isIndented: isIndented)
     } catch {
       throw .unencodable("\(error)")
     }

@@ -21,6 +21,8 @@ package enum Command: Hashable, Sendable {
   case events(since: UInt64?, limit: Int, follow: Bool, matching: EventFilter = EventFilter())
   /// Explain a group's current state.
   case why(group: String)
+  /// Count the groups whose clients a node serves, as master or while it drains.
+  case served(node: String)
   /// Report the counters and measurements, with the status of the whole cluster.
   case stats
   /// Report the probes' states and recent results, for all groups or for one.
@@ -50,6 +52,7 @@ package enum Command: Hashable, Sendable {
     case .maintenance: "maintenance"
     case .events: "events"
     case .why: "why"
+    case .served: "served"
     case .stats: "stats"
     case .probes: "probes"
     case .probe: "probe"
@@ -65,15 +68,15 @@ package enum Command: Hashable, Sendable {
 
   /// All words that `command` may be.
   package static let names = [
-    "status", "handover", "maintenance", "events", "why", "stats", "probes", "probe", "record", "services",
-    "drain", "reload", "check-vips", "drill-mark", "resume-failback",
+    "status", "handover", "maintenance", "events", "why", "served", "stats", "probes", "probe", "record",
+    "services", "drain", "reload", "check-vips", "drill-mark", "resume-failback",
   ]
 
   /// Whether the command changes the cluster or runs something, and therefore needs root.
   package var isChange: Bool {
     switch self {
     case .handover, .maintenance, .probe, .record, .drain, .reload, .drillMark, .resumeFailback: true
-    case .status, .liveness, .events, .why, .stats, .probes, .services, .checkVIPs: false
+    case .status, .liveness, .events, .why, .served, .stats, .probes, .services, .checkVIPs: false
     }
   }
 
@@ -92,8 +95,8 @@ package enum Command: Hashable, Sendable {
     case .status(_, let watch): watch
     case .liveness: true
     case .events(_, _, let follow, _): follow
-    case .handover, .maintenance, .why, .stats, .probes, .probe, .record, .services, .drain, .reload, .drillMark,
-      .resumeFailback, .checkVIPs:
+    case .handover, .maintenance, .why, .served, .stats, .probes, .probe, .record, .services, .drain, .reload,
+      .drillMark, .resumeFailback, .checkVIPs:
       false
     }
   }
@@ -125,9 +128,11 @@ package struct Request: Hashable, Sendable {
   package var command: Command
   /// The action token. With one, it alone decides whether the command is permitted, even for root.
   package var token: String?
+  /// Whether the client can read a packed answer. Streams and daemons of 0.5.0 answer in JSON anyway.
+  package var acceptsPacked: Bool
 
-  package init(_ command: Command, token: String? = nil) {
-    self.token = token
+  package init(_ command: Command, token: String? = nil, acceptsPacked: Bool = false) {
+    (self.token, self.acceptsPacked) = (token, acceptsPacked)
     version = ControlProtocol.version
     self.command = command
   }
@@ -136,6 +141,7 @@ package struct Request: Hashable, Sendable {
   package func encoded() throws(ProtocolError) -> [UInt8] {
     var body = Body(version: version, command: command.name)
     body.token = token
+    body.packed = acceptsPacked ? true : nil
     switch command {
     case .status(let group, let watch):
       body.group = group
@@ -160,6 +166,8 @@ package struct Request: Hashable, Sendable {
       body.follow = follow ? true : nil
     case .why(let group), .resumeFailback(let group):
       body.group = group
+    case .served(let node):
+      body.node = node
     case .stats, .record: break
     case .probes(let group):
       body.group = group
@@ -194,6 +202,7 @@ package struct Request: Hashable, Sendable {
     let body = try JSONLine.decode(Body.self, from: line)
     version = body.version
     token = body.token
+    acceptsPacked = body.packed ?? false
     command =
       switch body.command {
       case "status" where body.follow == true && body.liveness == true: .liveness
@@ -216,6 +225,7 @@ package struct Request: Hashable, Sendable {
           )
         )
       case "why": .why(group: try Self.require(body.group, "group"))
+      case "served": .served(node: try Self.require(body.node, "node"))
       case "stats": .stats
       case "probes": .probes(group: body.group)
       case "probe": .probe(name: try Self.require(body.probe, "probe"), group: body.group)
@@ -281,6 +291,7 @@ package struct Request: Hashable, Sendable {
     var version: Int
     var command: String
     var token: String?
+    var packed: Bool?
     var group: String?
     var groups: [String]?
     var probe: String?

@@ -11,6 +11,8 @@ package enum Response: Hashable, Sendable {
   case events([EventRecord])
   /// To `why`.
   case why(WhyReport)
+  /// To `served`.
+  case served(Int)
   /// To `stats`.
   case stats(StatsReport)
   /// To `probes`.
@@ -33,12 +35,13 @@ package enum Response: Hashable, Sendable {
   case failure(Failure)
 
   /// The line to send, newline included.
-  package func encoded() throws(ProtocolError) -> [UInt8] {
+  package func encoded(isPacked: Bool = false) throws(ProtocolError) -> [UInt8] {
     var body = Body(version: ControlProtocol.version)
     switch self {
     case .status(let report): body.status = report
     case .events(let records): body.events = records
     case .why(let report): body.why = report
+    case .served(let count): body.served = count
     case .stats(let report): body.stats = report
     case .probes(let report): body.probes = report
     case .trial(let report): body.trial = report
@@ -50,19 +53,22 @@ package enum Response: Hashable, Sendable {
     case .reload(let report): body.reload = report
     case .failure(let failure): body.failure = failure
     }
-    return try JSONLine.encode(body)
+    return try isPacked ? JSONLine.encode(PackedLine(body)) : JSONLine.encode(body)
   }
 
   /// Reads a line without its newline.
-  package init(line: [UInt8]) throws(ProtocolError) {
-    try JSONLine.checkVersion(line)
-    let body = try JSONLine.decode(Body.self, from: line)
+  ///
+  /// - Parameter hidingOutput: Whether its texts end before the output of a program.
+  package init(line: [UInt8], hidingOutput: Bool = false) throws(ProtocolError) {
+    let body = try PackedLine.decode(Body.self, from: line, hidingOutput: hidingOutput)
     if let report = body.status {
       self = .status(report)
     } else if let records = body.events {
       self = .events(records)
     } else if let report = body.why {
       self = .why(report)
+    } else if let count = body.served {
+      self = .served(count)
     } else if let report = body.stats {
       self = .stats(report)
     } else if let report = body.probes {
@@ -93,6 +99,7 @@ package enum Response: Hashable, Sendable {
     var status: StatusReport?
     var events: [EventRecord]?
     var why: WhyReport?
+    var served: Int?
     var stats: StatsReport?
     var probes: ProbesReport?
     var trial: ProbeTrialReport?

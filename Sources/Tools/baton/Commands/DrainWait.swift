@@ -99,12 +99,19 @@ struct DrainWait {
 
   /// The last line of a wait that has succeeded.
   func conclusion(in status: StatusReport) -> String {
-    let others: Int = status.groups.count { $0.master == node || $0.draining(on: node) != nil }
-    guard others > 0 else {
-      return "\(node) serves no clients" + (obstacleToReboot(in: status).map { "; " + $0 } ?? ", and can be rebooted")
-    }
-    return
-      "\(node) has no connections of \(group ?? "these groups") left, but still serves \(counted(others, "group")); "
+    let others: Int = status.groupsServed(by: node)
+    guard others == 0 else { return conclusion(serving: others) }
+    return "\(node) serves no clients" + (obstacleToReboot(in: status).map { "; " + $0 } ?? ", and can be rebooted")
+  }
+
+  /// Only a node that serves nothing needs the whole status, which says whether it can be rebooted.
+  private func conclusion(from client: ControlClient) throws(ControlError) -> String {
+    let others: Int = group == nil ? 0 : try client.groupsServed(by: node)
+    return others > 0 ? conclusion(serving: others) : conclusion(in: try client.status())
+  }
+
+  private func conclusion(serving others: Int) -> String {
+    "\(node) has no connections of \(group ?? "these groups") left, but still serves \(counted(others, "group")); "
       + "before a reboot, run `baton maintenance on --wait` there"
   }
 
@@ -154,8 +161,7 @@ struct DrainWait {
         guard group != nil || SpareVote(node: node, status: status).isCurrent(within: waited) else { break }
         try requireAnswers(daemon)
         guard !isQuiet else { return }
-        let whole: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status() }
-        return Terminal.write(conclusion(in: whole) + "\n")
+        return Terminal.write(try daemon.ask(conclusion(from:)) + "\n")
       case .unserved(let cause):
         let since: Timestamp = unservedSince ?? status.time
         unservedSince = since

@@ -47,7 +47,7 @@ struct Handover: ParsableCommand {
   func run() throws {
     SessionWarning.give(before: .handover(group: group, to: node), daemon)
     let report: HandoverReport = try request()
-    if let status = try? daemon.client.status(), let warning = Self.warning(after: report, in: status) {
+    if let status = try? daemon.client.status(group: group), let warning = Self.warning(after: report, in: status) {
       Terminal.complain(
         warning,
         hint: "clients may get no answer; repair the service, or hand \(group) to another node"
@@ -79,7 +79,9 @@ struct Handover: ParsableCommand {
         }
         return report
       } catch {
-        if case .refused = error, let status = try? client.status() { advice = Self.obstacles(of: group, in: status) }
+        if case .refused = error, let status = try? client.status(group: group) {
+          advice = Self.obstacles(of: group, in: status)
+        }
         throw error
       }
     }

@@ -11,10 +11,13 @@ enum SessionWarning {
     case maintenance
     case handover(group: String, to: String?)
     case reload
+
+    /// Nil if any group may be affected.
+    fileprivate var group: String? { if case .handover(let group, _) = self { group } else { nil } }
   }
 
   static func give(before cause: Cause, _ daemon: DaemonOptions) {
-    guard let session = LoginSession.current, let status = try? daemon.client.status(),
+    guard let session = LoginSession.current, let status = try? daemon.client.status(group: cause.group),
       let group = group(losing: session.address, by: cause, in: status)
     else { return }
     Terminal.complain(
