@@ -9,9 +9,14 @@ import VRRP
 
 package struct FailoverSummary {
   private let report: ConfigurationReport
+  /// Computed once, because that visits every group.
+  private let pacing: Duration
   private var settings: ClusterSettings { report.configuration.settings }
 
-  package init(_ report: ConfigurationReport) { self.report = report }
+  package init(_ report: ConfigurationReport) {
+    self.report = report
+    pacing = report.configuration.settings.pacing
+  }
 
   package var lines: [String] { sentences(hostFailure) + sentences(serviceFailure) + linkLines }
 
@@ -39,7 +44,7 @@ package struct FailoverSummary {
   private func delays(of group: GroupSettings) -> [String] {
     var delays: [String] = []
     if group.hooks[.beforePromote] != nil { delays.append("the before-promote hook") }
-    if settings.pacing > .zero { delays.append("up to \(settings.pacing.readable) for the last group") }
+    if pacing > .zero { delays.append("up to \(pacing.readable) for the last group") }
     if group.safety == .quorum, let etcd = report.configuration.etcd {
       delays.append("up to \(etcd.span.readable) for etcd")
     }
@@ -59,7 +64,8 @@ package struct FailoverSummary {
   private var linkLines: [String] {
     let checked: [VirtualAddress] = settings.ownGroups.flatMap(\.checkedAddresses)
     let links: [String: [VirtualAddress]] = Dictionary(grouping: checked, by: \.interface)
-    let bypassed: [String] = links.filter { isBypassed($0.value, among: checked) }.keys.sorted()
+    let nearVIPs: [IPAddress] = settings.node.boundAddresses.filter { Self.sharesSubnet($0, with: checked) }
+    let bypassed: [String] = links.filter { isBypassed($0.value, nearVIPs: nearVIPs) }.keys.sorted()
     guard !bypassed.isEmpty else { return [] }
     return [
       "Heartbeats can bypass \(abridged(bypassed, to: 4)), where a silent link is detected within 5 s, "
@@ -68,15 +74,20 @@ package struct FailoverSummary {
   }
 
   /// The file does not name the interface of a node address, so the subnets must tell.
-  private func isBypassed(_ vips: [VirtualAddress], among all: [VirtualAddress]) -> Bool {
+  ///
+  /// - Parameter nearVIPs: The node's addresses in the subnet of a VIP on any link.
+  private func isBypassed(_ vips: [VirtualAddress], nearVIPs: [IPAddress]) -> Bool {
     let paths: [IPAddress] = settings.node.boundAddresses
     return paths.contains { (own: IPAddress) -> Bool in
-      let isNear = { (vip: VirtualAddress) -> Bool in
-        vip.address.family == own.family && vip.address.network(vip.prefixLength) == own.network(vip.prefixLength)
-      }
-      if vips.contains(where: isNear) { return false }
+      if Self.sharesSubnet(own, with: vips) { return false }
       let hasOtherSubnet: Bool = vips.contains { $0.address.family == own.family && $0.prefixLength < own.width }
-      return hasOtherSubnet || paths.count { $0.family == own.family } > 1 || all.contains(where: isNear)
+      return hasOtherSubnet || paths.count { $0.family == own.family } > 1 || nearVIPs.contains(own)
+    }
+  }
+
+  private static func sharesSubnet(_ own: IPAddress, with vips: [VirtualAddress]) -> Bool {
+    vips.contains { (vip: VirtualAddress) -> Bool in
+      vip.address.family == own.family && vip.address.network(vip.prefixLength) == own.network(vip.prefixLength)
     }
   }
 

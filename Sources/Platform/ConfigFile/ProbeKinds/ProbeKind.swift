@@ -22,6 +22,7 @@ struct ProbeKind {
 
   /// The kind that a probe's settings ask for; nil when there is not exactly one, or it is wrong, which was reported.
   static func read(_ map: MappingReader) -> ProbeSpecification.Kind? {
+    let all: [ProbeKind] = Self.all
     let named: [ProbeKind] = all.filter { map.has($0.key) }
     // Beside `gateway`, `interface` is an option and no second kind.
     let given: [ProbeKind] = named.filter { kind in !named.contains { $0.options.contains(kind.key) } }
@@ -46,19 +47,19 @@ struct ProbeKind {
       )
     }
     let kinds = given.map { $0.read(map) }
-    reject(all.filter { kind in !given.contains { $0.key == kind.key } }, map, but: given.flatMap(\.options))
+    rejectOptions(of: all, but: given, in: map)
     return given.count == 1 ? kinds.first?.flatMap { $0 } : nil
   }
 
   /// Keys of kinds that were not chosen are misplaced, which says more than that they are unknown.
-  private static func reject(_ kinds: [ProbeKind], _ map: MappingReader, but known: [String] = []) {
-    var seen = Set(known + all.map(\.key))
-    for kind in kinds {
+  private static func rejectOptions(of all: [ProbeKind], but given: [ProbeKind], in map: MappingReader) {
+    let owners = { (option: String) -> [String] in all.filter { $0.options.contains(option) }.map(\.key) }
+    var seen = Set<String>(given.flatMap(\.options) + all.map(\.key))
+    for kind in all {
       for option in kind.options where seen.insert(option).inserted {
-        let owners = all.filter { $0.options.contains(option) }.map(\.key)
         map.reject(
           [option],
-          because: "only a probe with \(alternatives(owners)) has it",
+          because: "only a probe with \(alternatives(owners(option))) has it",
           "remove it, or use `\(kind.example)`"
         )
       }

@@ -3,11 +3,20 @@ import Base
 
 /// Reads the keys of one service that must fit its servers.
 struct ServiceCheck {
+  /// The group's VIPs, which all its services share.
+  struct VIPs {
+    let inOrder: [IPAddress]
+    let all: Set<IPAddress>
+
+    init(_ addresses: [IPAddress]) { (inOrder, all) = (addresses, Set(addresses)) }
+  }
+
   let map: MappingReader
-  /// The group's VIPs.
-  let addresses: [IPAddress]
+  let vips: VIPs
   let servers: [DraftServer]
   let sorryServer: DraftServer?
+
+  private static let mostNamed: Int = 8
 
   private var diagnostics: DiagnosticCollector { map.subject.diagnostics }
   private var name: String { map.subject.name }
@@ -33,8 +42,8 @@ struct ServiceCheck {
       return own.map(\.value).uniqued().map { .port(port.number, of: $0, over: port.transport) }
     }
     guard !map.has("address") else { return [] }
-    let fitting = addresses.filter { $0.family == family }
-    if fitting.isEmpty, !addresses.isEmpty, let first = servers.first {
+    let fitting = vips.inOrder.filter { $0.family == family }
+    if fitting.isEmpty, !vips.all.isEmpty, let first = servers.first {
       diagnostics.error(
         at: first.position,
         "\(name): the group has no \(family.word) address for servers such as \(quoted("\(first.server.address)"))",
@@ -45,11 +54,12 @@ struct ServiceCheck {
   }
 
   private func check(_ address: Located<IPAddress>, _ family: IPAddress.Family) {
-    if !addresses.contains(address.value) {
+    if !vips.all.contains(address.value) {
+      let areFew: Bool = (1...Self.mostNamed).contains(vips.inOrder.count)
       diagnostics.error(
         at: address.position,
         "\(name): \(quoted("\(address.value)")) is not a VIP of the group",
-        addresses.isEmpty ? nil : "it has \(alternatives(addresses.map { "\($0)" }, "and"))"
+        areFew ? "it has \(alternatives(vips.inOrder.map { "\($0)" }, "and"))" : nil
       )
     } else if address.value.family != family {
       diagnostics.error(
@@ -72,7 +82,7 @@ struct ServiceCheck {
           "make a service for each family: IPVS connection sync does not work across address families"
         )
       }
-      if addresses.contains(address) {
+      if vips.all.contains(address) {
         diagnostics.error(
           at: draft.position,
           "\(name): \(quoted("\(address)")) is the virtual address itself",

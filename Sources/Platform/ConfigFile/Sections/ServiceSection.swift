@@ -25,16 +25,17 @@ struct DraftService {
 extension Reader where Value == [DraftService] {
   /// - Parameter addresses: Those of the group.
   static func services(of addresses: [VirtualAddress]) -> Reader {
-    named(
+    let vips = ServiceCheck.VIPs(addresses.map(\.address))
+    return named(
       "service",
       count: 1...ServiceDefaults.mostServices,
       example: "http: { port: 80, servers: [10.0.0.11, 10.0.0.12] }"
-    ) { name in .service(name, of: addresses.map(\.address)) }
+    ) { name in .service(name, of: vips) }
   }
 }
 
 extension Reader where Value == DraftService {
-  fileprivate static func service(_ name: Located<String>, of addresses: [IPAddress]) -> Reader {
+  fileprivate static func service(_ name: Located<String>, of vips: ServiceCheck.VIPs) -> Reader {
     section("a service's settings", example: "{ port: 80, servers: [10.0.0.11, 10.0.0.12] }") { map in
       let port = map.required("port", or: ["mark"], .servicePort, example: "port: 80")
       let mark = map.optional("mark", .integer(in: 1...Int(UInt32.max)))
@@ -43,7 +44,7 @@ extension Reader where Value == DraftService {
       }
       let own = map.optional(
         "address",
-        .oneOrMore(of: address.located, "address", plural: "addresses", count: 1...max(addresses.count, 1))
+        .oneOrMore(of: address.located, "address", plural: "addresses", count: 1...max(vips.inOrder.count, 1))
       )
       let defaults = ServerDefaults(
         port: port?.number,
@@ -62,7 +63,7 @@ extension Reader where Value == DraftService {
       sorry.isSorry = true
       let sorryServer = map.optional("sorry-server", .server(sorry))
       let onFailure = map.optional("on-failure", Reader<ServiceSpecification.FailureRule>.word)
-      let check = ServiceCheck(map: map, addresses: addresses, servers: drafts ?? [], sorryServer: sorryServer)
+      let check = ServiceCheck(map: map, vips: vips, servers: drafts ?? [], sorryServer: sorryServer)
       let traffic = check.traffic(port, mark: mark, own)
       var service = ServiceSpecification(
         name: name.value,

@@ -68,12 +68,12 @@ final class MappingReader {
   }
 
   /// Makes keys known that mean something only in other circumstances, and reports those that are there.
-  func reject(_ keys: [String], because reason: String, _ suggestion: String? = nil) {
+  func reject(_ keys: [String], because reason: @autoclosure () -> String, _ suggestion: String? = nil) {
     asked += keys
     rejected += keys
     for key in keys {
       guard let place = keyPosition(key) else { continue }
-      subject.diagnostics.error(at: place, "\(quoted(key)) in \(subject.name): \(reason)", suggestion)
+      subject.diagnostics.error(at: place, "\(quoted(key)) in \(subject.name): \(reason())", suggestion)
     }
   }
 
@@ -97,21 +97,7 @@ final class MappingReader {
 
   /// Reports unknown keys, and missing ones unless an unknown key is a misspelling of it.
   func finish() {
-    var misspelt: Set<String> = []
-    for entry in entries where !asked.contains(entry.key.value) && !formerSpellings.values.contains(entry.key.value) {
-      let name = entry.key.value
-      let offered: [String] = asked.filter { !rejected.contains($0) }.uniqued()
-      let hint: String? = hints[name] ?? negation(name, among: offered)
-      let meant =
-        subject.diagnostics.isFull || hint != nil ? nil : nearest(to: name, among: offered.filter { !has($0) })
-      if let meant { misspelt.insert(meant) }
-      let advice: String? = meant.map { "did you mean \(quoted($0))?" } ?? hint ?? Self.explanation(of: entry)
-      subject.diagnostics.error(
-        at: entry.key.position,
-        "unknown key \(quoted(name)) in \(subject.name)",
-        advice ?? "it takes \(alternatives(offered, "and"))"
-      )
-    }
+    let misspelt: Set<String> = reportUnknownKeys()
     for (keys, example) in missing where misspelt.isDisjoint(with: keys) {
       subject.diagnostics.error(
         at: position,
@@ -123,13 +109,38 @@ final class MappingReader {
     if subject.diagnostics.hasErrors { subject.diagnostics.publicWords.add(asked) }
   }
 
-  /// Renaming `nopreempt: true` to the nearest key would turn it into its opposite.
-  private func negation(_ name: String, among keys: [String]) -> String? {
-    let letters: String = name.lowercased().filter(\.isLetter)
-    let key: String? = keys.first { key in
-      switches.contains(key) && ["no", "dont", "disable", "skip"].contains { letters == $0 + key.filter(\.isLetter) }
+  /// Returns the keys that were probably meant.
+  private func reportUnknownKeys() -> Set<String> {
+    let unknown: [YAMLNode.Entry] = entries.filter {
+      !asked.contains($0.key.value) && !formerSpellings.values.contains($0.key.value)
     }
-    let isOn: Bool = ["false", "no", "off"].contains(peek(name)?.lowercased() ?? "")
+    guard !unknown.isEmpty else { return [] }
+    let offered: [String] = asked.filter { !rejected.contains($0) }.uniqued()
+    let absent: [String] = offered.filter { !has($0) }
+    let choice: String = "it takes \(alternatives(offered, "and"))"
+    var misspelt: Set<String> = []
+    for entry in unknown {
+      let name: String = entry.key.value
+      let hint: String? = hints[name] ?? negation(entry, among: offered)
+      let meant: String? = subject.diagnostics.isFull || hint != nil ? nil : nearest(to: name, among: absent)
+      if let meant { misspelt.insert(meant) }
+      let advice: String? = meant.map { "did you mean \(quoted($0))?" } ?? hint ?? Self.explanation(of: entry)
+      subject.diagnostics.error(
+        at: entry.key.position,
+        "unknown key \(quoted(name)) in \(subject.name)",
+        advice ?? choice
+      )
+    }
+    return misspelt
+  }
+
+  /// Renaming `nopreempt: true` to the nearest key would turn it into its opposite.
+  private func negation(_ entry: YAMLNode.Entry, among keys: [String]) -> String? {
+    let letters: String = entry.key.value.lowercased().filter(\.isLetter)
+    guard let prefix = ["no", "dont", "disable", "skip"].first(where: { letters.hasPrefix($0) }) else { return nil }
+    let key: String? = keys.first { switches.contains($0) && letters == prefix + $0.filter(\.isLetter) }
+    let value: String = if case .scalar(let text) = entry.value.content { text.lowercased() } else { "" }
+    let isOn: Bool = ["false", "no", "off"].contains(value)
     return key.map { "write `\($0): \(isOn)` in its place" }
   }
 

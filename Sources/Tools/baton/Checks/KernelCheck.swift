@@ -84,11 +84,15 @@ extension HostCheck {
 
   /// Neighbours find an address only if the host answers for it.
   func neighbourAnswers() -> [Diagnostic] {
-    groups.filter { $0.supports(.announce) }.flatMap { group in
+    var ignoring: [String: (scope: String, value: Int)] = [:]
+    for interface in Set(groups.flatMap(\.virtualAddresses).map(\.interface)) {
+      ignoring[interface] = setting("arp_ignore", interface)
+    }
+    return groups.filter { $0.supports(.announce) }.flatMap { group in
       group.virtualAddresses.filter { $0.address.family == .v4 }.compactMap { virtual -> Diagnostic? in
         let own = network.interfaces[virtual.interface] ?? []
         // The interface of a virtual MAC has the VIP without its subnet, and only `all` overrides its setting.
-        if let ignore = setting("arp_ignore", virtual.interface),
+        if let ignore = ignoring[virtual.interface],
           ignore.value == 8
             || ignore.value == 2
               && (group.delivery.virtualMAC != nil && ignore.scope == "all"
