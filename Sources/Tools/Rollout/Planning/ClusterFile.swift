@@ -39,6 +39,8 @@ package struct ClusterFile: Sendable {
   var names: Set<String> { Set(settings.nodes.map(\.name)) }
   /// The VIPs of all groups, spelt as in a status.
   var addresses: [String] { settings.groups.flatMap(\.virtualAddresses).map { "\($0.address)" } }
+  var groupsByName: [String: GroupSettings] { Dictionary(settings.groups.map { ($0.name, $0) }) { $1 } }
+
   /// As it is written.
   var keyFile: String { tree["key-file"]?.word ?? "" }
 

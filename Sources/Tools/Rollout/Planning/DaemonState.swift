@@ -72,7 +72,9 @@ package struct DaemonState: Hashable, Sendable {
   var unsupportedPeers: [UnsupportedRelease] = []
 
   /// The groups that this node has by a manual handover.
-  var handedOver: [String] { groups.filter { $0.value.master == node && $0.value.hasManualHandover }.keys.sorted() }
+  var handedOver: [String] { groups.keys.filter(wasHandedOver).sorted() }
+
+  func wasHandedOver(_ name: String) -> Bool { groups[name].map { $0.master == node && $0.hasManualHandover } ?? false }
 
   /// Whether this may be the file in force. The fingerprint alone omits a default `safety`.
   func mayRun(_ file: ClusterFile) -> Bool {

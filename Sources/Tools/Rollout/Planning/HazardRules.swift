@@ -8,9 +8,9 @@ struct HazardRules {
   let cluster: ClusterState
   let target: ClusterFile
   /// By node, under the new file.
-  let coming: [String: [Hazard]]
+  let coming: [String: Set<Hazard>]
   /// By node, under the file that it runs; no entry if it is stopped, or that file is not known.
-  let present: [String: [Hazard]]
+  let present: [String: Set<Hazard>]
 
   func introduces(_ hazard: Hazard, on node: String) -> Bool {
     let daemon: DaemonState? = cluster.hosts[node]?.daemon
@@ -50,9 +50,10 @@ struct HazardRules {
   }
 
   /// One open path is enough to prevent two masters.
-  private func isCut(_ node: String, from peer: String, in file: ClusterFile, by hazards: [String: [Hazard]]) -> Bool {
+  private func isCut(_ node: String, from peer: String, in file: ClusterFile, by hazards: [String: Set<Hazard>]) -> Bool
+  {
     let blocks = { (end: String, other: String, index: Int) -> Bool in
-      let own: [Hazard] = hazards[end] ?? []
+      let own: Set<Hazard> = hazards[end] ?? []
       return own.contains(.blockedPath(index: index, peer: other))
         || own.contains(.blockedPath(index: index, peer: nil))
     }

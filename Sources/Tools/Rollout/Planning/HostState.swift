@@ -118,6 +118,8 @@ struct ClusterState: Sendable {
   let hosts: [String: HostState]
   /// The file that each daemon runs, where that is known.
   let inForce: [String: ClusterFile]
+  /// The hosts whose daemons run, in the order in which to change them: witnesses, standbys, and then masters.
+  let running: [HostState]
 
   init(_ states: [HostState]) {
     let sorted: [HostState] = states.sorted { $0.node < $1.node }
@@ -130,14 +132,10 @@ struct ClusterState: Sendable {
       inForce[host.node] = host.provenFile ?? (proven + stored).first { host.daemon?.mayRun($0) == true }
     }
     self.inForce = inForce
-  }
-
-  /// The hosts whose daemons run, in the order in which to change them: witnesses, standbys, and then masters.
-  var running: [HostState] {
     let rank = { (host: HostState) -> (Int, Int, String) in
       (host.place.isWitness ? 0 : 1, host.daemon?.groups.values.count { $0.master == host.node } ?? 0, host.node)
     }
-    return hosts.values.filter { $0.daemon != nil }.sorted { rank($0) < rank($1) }
+    running = hosts.values.filter { $0.daemon != nil }.sorted { rank($0) < rank($1) }
   }
 
   /// The running nodes that hear this one.

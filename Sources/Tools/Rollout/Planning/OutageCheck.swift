@@ -51,8 +51,9 @@ struct OutageCheck {
   mutating func shortfall(_ daemons: [String: DaemonState], at time: Duration) throws(RolloutError) -> String? {
     let all: [Outage] = outages(in: daemons)
     downSince = Dictionary(all.map { ($0.group, downSince[$0.group] ?? time) }) { first, _ in first }
+    let probes: [String: [ProbeSpecification]] = Dictionary(groups.map { ($0.name, $0.probes) }) { $1 }
     for outage in all where !outage.hasEligibleNode {
-      let rise: Duration? = groups.first { $0.name == outage.group }?.probes.map { $0.interval * $0.rise }.max()
+      let rise: Duration? = probes[outage.group]?.map { $0.interval * $0.rise }.max()
       let patience: Duration = (outage.hasMaster ? Self.restartTime : Self.electionTime) + (rise ?? .zero)
       guard let since = downSince[outage.group], time - since >= patience else { continue }
       let causes: [String] = daemons.keys.sorted().flatMap { (node: String) -> [String] in

@@ -28,10 +28,12 @@ struct SafetyRules {
 
   /// Whether a default would end a quorum that is in force. A group with a new name may be a renamed one.
   private var dropsQuorum: Bool {
-    let daemons: [DaemonState] = cluster.running.compactMap(\.daemon)
+    let daemons: [DaemonState] = cluster.running.compactMap(\.daemon).filter {
+      $0.groups.values.contains(where: \.hasQuorum)
+    }
     return target.settings.groups.contains { (group: GroupSettings) -> Bool in
       guard group.isSafetyDefault, group.safety == .available, group.supports(.quorum) else { return false }
-      return daemons.contains { $0.groups[group.name]?.hasQuorum ?? $0.groups.values.contains(where: \.hasQuorum) }
+      return daemons.contains { $0.groups[group.name]?.hasQuorum ?? true }
     }
   }
 

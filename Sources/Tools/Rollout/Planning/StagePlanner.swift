@@ -113,14 +113,18 @@ struct StagePlanner {
     var tree: ConfigurationTree = target.tree
     let differing: [String] = names.symmetricDifference(target.names).sorted()
     for name in differing { tree["nodes"]?[name] = names.contains(name) ? origin.tree["nodes"]?[name] : nil }
+    let written: [ConfigurationTree.Entry] = origin.tree["groups"]?.entries ?? []
+    let formerTrees: [String: ConfigurationTree] = Dictionary(written.map { ($0.key, $0.value) }) { $1 }
+    let (former, wanted): ([String: GroupSettings], [String: GroupSettings]) = (
+      origin.groupsByName, target.groupsByName
+    )
     Self.changeGroups(of: &tree) { (groupName: String, group: inout ConfigurationTree) in
       for name in differing {
-        group["priority"]?[name] = names.contains(name) ? origin.tree["groups"]?[groupName]?["priority"]?[name] : nil
+        group["priority"]?[name] = names.contains(name) ? formerTrees[groupName]?["priority"]?[name] : nil
       }
       // A node that is yet to leave must not get the group by itself meanwhile.
       let manual: [String] = names.sorted().filter { (name: String) -> Bool in
-        let file: ClusterFile = target.names.contains(name) ? target : origin
-        return file.settings.groups.contains { $0.name == groupName && $0.handoverOnly.contains(name) }
+        (target.names.contains(name) ? wanted : former)[groupName]?.handoverOnly.contains(name) == true
       }
       group["handover-only"] = manual.isEmpty ? nil : .list(manual.map { .scalar($0) })
     }

@@ -12,6 +12,7 @@ struct StopCheck {
 
   /// Why VIPs would go down if the node stopped now; nil if none would.
   func obstacle(in daemons: [String: DaemonState]) -> String? {
+    let kept: Set<String>? = step.file.map { Set($0.addresses) }
     for (name, group) in (daemons[step.node]?.groups ?? [:]).sorted(by: { $0.key < $1.key }) {
       if isRollback, Outage(of: name, in: daemons)?.hasEligibleNode == false { continue }
       switch group.stopObstacle {
@@ -25,7 +26,7 @@ struct StopCheck {
       case .unknownStandby: continue
       case .missingAddresses, nil:
         guard group.master == step.node, let successor = group.successor,
-          let lost = lostAddresses(of: group, on: daemons[successor])
+          let lost = lostAddresses(of: group, among: kept, on: daemons[successor])
         else { continue }
         return printable("\(successor) would take \(name) from \(step.node), but its configuration lacks \(lost)")
       }
@@ -33,11 +34,15 @@ struct StopCheck {
     return nil
   }
 
-  /// - Parameter successor: Nil for a skipped host, of which only the master's report tells.
-  private func lostAddresses(of group: DaemonState.Group, on successor: DaemonState?) -> String? {
-    let staying: Set<String> = step.file.map { group.present.intersection($0.addresses) } ?? group.present
+  /// - Parameters:
+  ///   - kept: The VIPs in the step's file; nil if it has no file.
+  ///   - successor: Nil for a skipped host, of which only the master's report tells.
+  private func lostAddresses(of group: DaemonState.Group, among kept: Set<String>?, on successor: DaemonState?)
+    -> String?
+  {
+    let staying: Set<String> = group.present.filter { kept?.contains($0) ?? true }
     if let successor {
-      let lost: Set<String> = staying.subtracting(successor.addresses.keys)
+      let lost: Set<String> = staying.filter { successor.addresses[$0] == nil }
       return lost.isEmpty ? nil : listed(lost)
     }
     // Without ranges, any VIP may be among the missing ones.

@@ -1,6 +1,8 @@
 // Verifies a step or a round against the daemons' reports. Each check returns the remaining problem, or nil.
 
+import Base
 import Control
+import Settings
 
 /// What a host must report after a step. Pure.
 struct StepVerification {
@@ -85,15 +87,17 @@ struct RoundVerification {
     guard let before,
       round.members.isSuperset(of: file.names.filter { daemons.values.first?.peers[$0]?.isAlive == true })
     else { return nil }
+    let inForce: [String: [String: GroupSettings]] = before.inForce.mapValues(\.groupsByName)
     for group in file.settings.groups {
       guard let former = before.master(of: group.name) else { continue }
       let views: [DaemonState] = daemons.values.filter { $0.groups[group.name]?.master != nil }
       guard !views.isEmpty else { return "\(group.name) has no master" }
-      guard let old = before.inForce[former]?.settings.groups.first(where: { $0.name == group.name }) else { continue }
+      guard let old = inForce[former]?[group.name] else { continue }
+      let held = Set<VirtualAddress>(old.virtualAddresses)
       let masters: [DaemonState] = views.filter { $0.groups[group.name]?.master == $0.node }.sorted {
         $0.node < $1.node
       }
-      for address in group.virtualAddresses where !old.virtualAddresses.contains(address) {
+      for address in group.virtualAddresses where !held.contains(address) {
         guard
           let master = masters.first(where: { $0.groups[group.name]?.present.contains("\(address.address)") != true })
         else { continue }

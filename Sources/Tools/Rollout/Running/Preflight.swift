@@ -21,7 +21,8 @@ struct Preflight {
     for node in cluster.hosts.keys.sorted() {
       let answer: HostAnswer = try verdict(of: node, on: steps.filter { $0.node == node })
       let dangerous: [String] = hazards[node] ?? []
-      let others: [String] = answer.lines.filter { !dangerous.contains($0) }
+      let said = Set<String>(dangerous)
+      let others: [String] = answer.lines.filter { !said.contains($0) }
       var warnings: [String] = answer.isSuccess ? others : []
       var blocking: [String] = answer.isSuccess ? [] : others
       if isForced { warnings += dangerous } else { blocking += dangerous }
@@ -59,8 +60,8 @@ struct Preflight {
     let rules = HazardRules(
       cluster: cluster,
       target: target,
-      coming: coming.mapValues { $0.map(\.hazard) },
-      present: present
+      coming: coming.mapValues { Set($0.map(\.hazard)) },
+      present: present.mapValues { Set($0) }
     )
     var texts: [String: [String]] = [:]
     var replaced: Set<String> = []

@@ -97,7 +97,8 @@ struct PlanText {
     for group in target.settings.groups {
       let former: GroupSettings? = before[group.name]
       if let former, former.name != group.name { lines.append("\(former.name) is renamed to \(group.name)") }
-      let gained: [VirtualAddress] = group.virtualAddresses.filter { former?.virtualAddresses.contains($0) != true }
+      let held = Set<VirtualAddress>(former?.virtualAddresses ?? [])
+      let gained: [VirtualAddress] = group.virtualAddresses.filter { !held.contains($0) }
       if !gained.isEmpty { lines.append("\(group.name) gains \(addresses(gained))") }
       guard let former else { continue }
       if former.delivery.isAnycast || group.delivery.isAnycast {
@@ -154,7 +155,7 @@ struct PlanText {
     guard Self.ranking(group, new).contains(master) else {
       return "\(group.name) moves from \(master) to \(successor): \(master) no longer serves it"
     }
-    let isHandedOver: Bool = group.preempt && cluster.hosts[master]?.daemon?.handedOver.contains(former.name) == true
+    let isHandedOver: Bool = group.preempt && cluster.hosts[master]?.daemon?.wasHandedOver(former.name) == true
     let staysHandedOver: Bool = isHandedOver && Self.priorities(group, new) == Self.priorities(former, old)
     if isHandedOver, !staysHandedOver, let best = ranking.first, best != master {
       return "\(group.name) moves from \(master) to \(best): other priorities end the manual handover"
