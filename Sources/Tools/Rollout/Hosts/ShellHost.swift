@@ -23,7 +23,7 @@ final class ShellHost: RemoteHost {
   func run(_ script: [String], _ arguments: [String] = []) throws(RolloutError) -> (
     status: Int, output: [UInt8]
   ) {
-    let words: String = arguments.map(ShellSession.singleLineWord).joined(separator: " ")
+    let words: String = arguments.map { shellWord(onOneLine: $0) }.joined(separator: " ")
     guard let reply = session.run("set -- \(words); " + script.joined(separator: "; ")) else {
       throw RolloutError(.unreachable, "the connection to \(node) is lost")
     }

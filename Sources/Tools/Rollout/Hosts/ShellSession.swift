@@ -30,6 +30,8 @@ package final class ShellSession {
   private static let passwordPrompt = "baton-password:"
   /// Twice the largest configuration, encoded.
   private static let longestReply: Int = 64 << 20
+  /// Up to this many bytes, bash reads a request faster than it starts a program to do so.
+  private static let longestLine: Int = 1024
 
   /// What bash runs. It passes through any login shell between single quotes, so it has no single quote, backslash,
   /// exclamation mark or newline. A request that has begun is finished, whatever happens to the connection.
@@ -38,8 +40,12 @@ package final class ShellSession {
       #"trap "" INT HUP"#, "umask 077", "export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
       "lock=\(lockFile)", "exec 9>>$lock || exit", "echo", "echo \(readyMark)",
       #"while IFS= read -r -t \#(idleTimeout) line; do [ -n "$line" ] || continue"#,
-      #"reply=$( (eval "$line") </dev/null 2>&1 | base64 -w 0; echo " ${PIPESTATUS[0]}")"#,
-      #"echo "\#(replyMark) $reply"; done"#,
+      // A number announces a long request of that many bytes, since `read` makes several system calls for each byte.
+      #"case $line in [0-9]*) size=$line; line=$(timeout \#(idleTimeout) head -c $size)"#,
+      #"[ ${#line} = $size ] || exit;; esac"#,
+      // tail holds the reply back until the request has ended, so a lost connection cannot interrupt that.
+      #"{ printf "\#(replyMark) "; (eval "$line") </dev/null 2>&1 | base64 -w 0; echo " ${PIPESTATUS[0]}"; } | tail -n 1"#,
+      "done",
     ].joined(separator: "; ")
   }
 
@@ -127,14 +133,16 @@ package final class ShellSession {
 
   /// Runs a line of bash. Nil if the connection has ended.
   func run(_ line: String) -> (status: Int, output: [UInt8])? {
-    guard channel.send(line + "\n") else { return nil }
+    let size: Int = line.utf8.count
+    guard channel.send(size > Self.longestLine ? "\(size)\n" + line : line + "\n") else { return nil }
+    let mark: [UInt8] = Array((Self.replyMark + " ").utf8)
     // The warnings of sudo and bash arrive between the replies.
     for _ in 0..<1000 {
       guard let reply = nextLine() else { return nil }
-      let words: [ArraySlice<UInt8>] = reply.split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
-      guard words.count == 3, words[0].elementsEqual(Self.replyMark.utf8) else { continue }
-      guard let output = Data(base64Encoded: Data(words[1])),
-        let status = Int(String(decoding: words[2], as: UTF8.self))
+      guard reply.starts(with: mark) else { continue }
+      guard let space = reply[mark.count...].lastIndex(of: UInt8(ascii: " ")),
+        let output = Data(base64Encoded: Data(reply[mark.count..<space])),
+        let status = Int(String(decoding: reply[(space + 1)...], as: UTF8.self))
       else { return nil }
       return (status, Array(output))
     }
@@ -145,7 +153,7 @@ package final class ShellSession {
     var searched = 0
     var chunk = [UInt8](repeating: 0, count: 64 << 10)
     while unread.count <= Self.longestReply {
-      if let end = unread[searched...].firstIndex(of: UInt8(ascii: "\n")) {
+      if let end = unread.endOfLine(from: searched) {
         defer { unread.removeFirst(end + 1) }
         return Array(unread[..<end])
       }
@@ -166,15 +174,17 @@ package final class ShellSession {
     shutdown(channel.descriptor.number, Int32(SHUT_RDWR))
     return ChildProcess.wait(for: process)
   }
+}
 
-  /// Quotes a word for a request, which must be one line: control characters become escapes of bash.
-  static func singleLineWord(_ text: String) -> String {
-    var word = ""
-    for scalar in shellWord(text).unicodeScalars {
-      let isControl = scalar.value < 0x20 || scalar.value == 0x7f
-      word += isControl ? "'$'\\x\(String(scalar.value, radix: 16))''" : String(scalar)
+extension [UInt8] {
+  /// The index of the next line feed. A status takes megabytes, and this module is built without optimisation.
+  fileprivate func endOfLine(from start: Int) -> Int? {
+    withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> Int? in
+      guard let base = bytes.baseAddress, let found = memchr(base + start, 0x0a, bytes.count - start) else {
+        return nil
+      }
+      return UnsafeRawPointer(found) - base
     }
-    return word
   }
 }
 
