@@ -11,7 +11,8 @@ struct MoveGuard {
   /// What the last watch has left open, for the end of the run.
   private(set) var caveats: [String] = []
 
-  private static let pause: Duration = .milliseconds(250)
+  private static let shortestPause: Duration = .milliseconds(250)
+  private static let longestPause: Duration = .seconds(1)
 
   /// Watches the groups once before the first step, if one has just moved or is waiting to.
   init(_ runner: StepRunner, steps: [Step]) throws(RolloutError) {
@@ -75,9 +76,11 @@ struct MoveGuard {
     while true {
       let time: Duration = runner.console.now - began
       let daemons: [String: DaemonState] = try reports()
+      let reading: Duration = runner.console.now - began - time
       watch.note(daemons, at: time)
       if try isDecided(watch, daemons) || watch.isOver(at: time) { return time }
-      runner.console.sleep(Self.pause)
+      // Terms count the moves between two reports, so daemons with a large status are asked less often.
+      runner.sleep(min(max(reading * 4, Self.shortestPause), Self.longestPause))
     }
   }
 }

@@ -34,6 +34,7 @@ struct StepRunner {
   /// While an old file is put back, a host is not asked to be any healthier than it is.
   var isRollback: Bool = false
   var keyAccess: FileAccess = .rootOnly
+  let latest = LatestReports()
 
   /// A daemon gives up reading its files after this time.
   private static let loadTimeout: Duration = .seconds(10)
@@ -97,7 +98,7 @@ struct StepRunner {
     try wait { () throws(RolloutError) -> String? in
       var reports: [String: DaemonState] = try daemons(nodes)
       if !isRollback, check.damage(in: reports) != nil {
-        console.sleep(Self.secondLook)
+        sleep(Self.secondLook)
         reports = try daemons(nodes)
         if let damage = check.damage(in: reports) { throw RolloutError(.failed, damage) }
       }
@@ -109,10 +110,14 @@ struct StepRunner {
     var found: [String: DaemonState] = [:]
     for node in nodes {
       guard let place = before.hosts[node]?.place else { continue }
-      let daemon: DaemonState? = try fleet.host(node).daemon(at: place)
-      found[node] = daemon?.node == node ? daemon : nil
+      found[node] = try latest.report(of: node, on: try fleet.host(node), at: place)
     }
     return found
+  }
+
+  func sleep(_ span: Duration) {
+    console.sleep(span)
+    latest.discard()
   }
 
   private func wait(
@@ -130,14 +135,17 @@ struct StepRunner {
       if waited >= Self.quietWait, mentioned.insert(problem).inserted {
         console.say("Waiting up to \(left.components.seconds + 1) s, because \(problem)")
       }
-      console.sleep(pause)
+      sleep(pause)
       pause = min(pause * 2, .milliseconds(500))
     }
   }
 
   func perform(_ step: Step, after earlier: ArraySlice<Step> = []) throws(RolloutError) {
     let (host, place): (any RemoteHost, DaemonLocation) = (try fleet.host(step.node), step.host.place)
+    defer { latest.discard() }
     if step.action == .stop || step.action == .restart, !options.isForced {
+      // Whether VIPs would go down is never judged by an earlier report.
+      latest.discard()
       try wait(hint: "`baton status` says why; --force accepts the outage") { () throws(RolloutError) in
         StopCheck(step: step, isRollback: isRollback).obstacle(in: try daemons(before.hosts.keys))
       }
@@ -225,11 +233,13 @@ struct StepRunner {
     try give(step.action == .reload ? .reload : step.action == .start ? .start : .restart, step)
     if step.action == .reload {
       try wait(atMost: min(Self.loadTimeout, options.timeout)) { () throws(RolloutError) in
-        try host.daemon(at: place).map(verification.isLoaded) == true ? nil : "\(step.node) has not loaded the file"
+        let daemon: DaemonState? = try daemons([step.node])[step.node]
+        return daemon.map(verification.isLoaded) == true ? nil : "\(step.node) has not loaded the file"
       }
     }
     // Changed probes are tried now, because their old verdict may last until the master has the new file too.
     for probe in step.probes where verification.wasEligible(for: probe.group) {
+      latest.discard()
       var answer: HostAnswer = try host.probe(probe.name, of: probe.group, at: place)
       for _ in 1..<Self.probeAttempts where !answer.isSuccess {
         console.sleep(.milliseconds(100))
@@ -250,6 +260,7 @@ struct StepRunner {
   }
 
   private func give(_ order: ServiceOrder, _ step: Step) throws(RolloutError) {
+    latest.discard()
     let answer: HostAnswer = try fleet.host(step.node).order(order, at: step.host.place)
     guard answer.isSuccess else {
       // For a failed job systemctl only points to the journal, so its output is left out.
