@@ -16,6 +16,7 @@ struct Advice {
   static let shortestWithoutRealtime: Duration = .milliseconds(20)
 
   func give() {
+    SizeAdvice.give(on: settings, to: diagnostics)
     adviseOnInterval()
     adviseOnNodes()
     diagnostics.releaseHeldWarnings()
