@@ -11,13 +11,25 @@ package enum ProgramArguments {
       group.hooks.values.map(\.arguments) + [group.delivery.provider?.arguments ?? []]
         + group.allProbes.compactMap { if case .exec(let probe) = $0.kind { probe.arguments } else { nil } }
     }
+    var programs: [ArraySlice<UInt8>: Substring] = [:]
+    for command in commands {
+      programs[ArraySlice(command.joined(separator: " ").utf8)] = command.first?.prefix { $0 != " " }
+    }
+    let initials = Set<UInt8>(programs.keys.compactMap(\.first))
     // One command may be the beginning of another.
-    let texts: [(whole: String, program: String)] = Set(commands).filter { !$0.isEmpty }
-      .map { (whole: $0.joined(separator: " "), program: String($0[0].prefix { $0 != " " })) }.sorted {
-        $0.whole.count > $1.whole.count
+    let lengths: [Int] = Set(programs.keys.map(\.count)).sorted(by: >)
+    // Parts of a line are looked up, because each group may have commands of its own.
+    return lines.map { (line: String) -> String in
+      let bytes: [UInt8] = Array(line.utf8)
+      let starts: [Int] = bytes.indices.filter { initials.contains(bytes[$0]) }
+      for length in lengths {
+        for start in starts where start + length <= bytes.count {
+          let whole: ArraySlice<UInt8> = bytes[start..<start + length]
+          guard let program = programs[whole] else { continue }
+          return line.replacing(String(decoding: whole, as: UTF8.self), with: program)
+        }
       }
-    return lines.map { line in
-      texts.first { line.contains($0.whole) }.map { line.replacing($0.whole, with: $0.program) } ?? line
+      return line
     }
   }
 
