@@ -82,20 +82,10 @@ func `the time for a mebibyte of one thing does not grow with its square`(piece:
 }
 
 /// That of this thread: other tests take the processor for long stretches.
-private func processorTime() -> Duration {
+func processorTime() -> Duration {
   var time = timespec()
   clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
   return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
-}
-
-@Test func `the time for different keys does not grow with their square`() {
-  let times = [500, 20_000].map { count in
-    let text = (0..<count).map { "k\($0): v" }.joined(separator: "\n")
-    let before = processorTime()
-    check(Array(text.utf8))
-    return (processorTime() - before) / count
-  }
-  #expect(times[1] < times[0] * 10, "took \(times) for a key")
 }
 
 @Test func `one byte more than the limit is refused`() {

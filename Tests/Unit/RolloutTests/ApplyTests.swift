@@ -1,5 +1,6 @@
 // What a run does about hosts that refuse, fail, are down or differ.
 
+import Base
 import System
 import Testing
 
@@ -47,6 +48,17 @@ import Testing
     cluster["alpha"].alterReport = { [unowned cluster] in $0.loaded = cluster.tick() }
     try cluster.apply()
     try cluster.expectInForce(text)
+  }
+
+  @Test func `a daemon is asked again only after a wait or a change`() throws {
+    let cluster = try FakeCluster(running: configuration())
+    var asked: [String] = []
+    for host in cluster.hosts {
+      host.alterReport = { [unowned cluster] in asked.append("\($0.node) \(cluster.now) \(cluster.changes)") }
+    }
+    try cluster.apply(configuration(group: "preempt: false"))
+    #expect(cluster.orders == ["beta reload", "alpha reload"])
+    #expect(asked == asked.uniqued())
   }
 
   @Test func `no node joins while a skipped one runs`() throws {

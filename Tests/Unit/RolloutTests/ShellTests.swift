@@ -33,6 +33,22 @@ import Testing
     #expect(throws: RolloutError.self) { try host.write(bytes, to: path + "/below", access: .rootOnly) }
   }
 
+  @Test(arguments: [1023, 1024, 1025, 300_000]) func `requests of any length follow each other`(size: Int) throws {
+    let shell: ShellSession = try session()
+    let word: String = "é" + String(repeating: "x", count: size - "printf é".utf8.count)
+    #expect(shell.run("printf " + word)?.output == Array(word.utf8))
+    let next = try #require(shell.run("exit 3"))
+    #expect(next.status == 3 && next.output.isEmpty)
+  }
+
+  @Test(arguments: [0, 1]) func `a long request that is cut short is not carried out`(missing: Int) throws {
+    let request: String = "touch \(directory)/done #"
+    let script: String = #"printf '%s\n%s' "$1" "$2" | bash --norc -c "$0""#
+    let size: String = "\(request.utf8.count + missing)"
+    _ = ChildProcess.output(of: ["sh", "-c", script, ShellSession.loop(lockFile: directory + "/lock"), size, request])
+    #expect(FileManager.default.fileExists(atPath: directory + "/done") == (missing == 0))
+  }
+
   @Test func `a file's time has milliseconds`() throws {
     let written = try ShellHost(node: "alpha", try session()).write([1], to: directory + "/file", access: .rootOnly)
     var status = stat()
