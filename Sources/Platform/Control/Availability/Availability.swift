@@ -58,7 +58,8 @@ package struct Availability: Hashable, Sendable {
       )
     }
     gaps = gaps.flatMap { (gap: Range<Instant>) -> [Range<Instant>] in
-      let within: [Outage] = outages.filter { $0.until > gap.lowerBound && $0.from < gap.upperBound }
+      let later: ArraySlice<Outage> = outages.suffix(bisecting: { $0.until > gap.lowerBound })
+      let within: ArraySlice<Outage> = later.prefix { $0.from < gap.upperBound }
       return zip([gap.lowerBound] + within.map(\.until), within.map(\.from) + [gap.upperBound])
         .compactMap { $0 < $1 ? $0..<$1 : nil }
     }

@@ -158,8 +158,9 @@ package struct AvailabilityReport: Codable, Hashable, Sendable {
       let isMoveBack = { (outage: Outage) -> Bool in
         outage.from - record.time < Self.sameMoment && record.time - outage.from < Self.sameMoment
       }
-      let takeover: Int? = outages.lastIndex { $0.from < record.time && !isMoveBack($0) }
-      for index in outages.indices where !outages[index].planned && outages[index].until ?? until >= earliest {
+      let end: Int = outages.suffix(bisecting: { $0.from - record.time >= Self.sameMoment }).startIndex
+      let takeover: Int? = outages[..<end].lastIndex { $0.from < record.time && !isMoveBack($0) }
+      for index in (takeover ?? 0)..<end where !outages[index].planned && outages[index].until ?? until >= earliest {
         if index == takeover || isMoveBack(outages[index]) { outages[index].riddenThrough = true }
       }
     }

@@ -83,7 +83,8 @@ struct NotedOutages {
         noted[match].cause = outage.cause
       }
     }
-    return Self.union(noted + others + unfinished.filter { $0.until >= end || isUnmeasured($0) })
+    let covered: [Outage] = Self.union(Array(measured.values))
+    return Self.union(noted + others + unfinished.filter { $0.until >= end || Self.isUnmeasured($0, by: covered) })
   }
 
   /// The time between two outages; zero if they overlap.
@@ -92,9 +93,10 @@ struct NotedOutages {
   }
 
   /// Whether no measurement covers an outage that was cut off, for example by the death of its unhealthy master.
-  private func isUnmeasured(_ outage: Outage) -> Bool {
+  private static func isUnmeasured(_ outage: Outage, by measured: [Outage]) -> Bool {
     let begun: Instant = outage.from + Self.tolerance
-    return begun < outage.until && !measured.values.contains { $0.from <= begun && begun < $0.until }
+    let next: Outage? = measured.suffix(bisecting: { $0.until > begun }).first
+    return begun < outage.until && begun < next?.from ?? outage.until
   }
 
   /// Merges outages that overlap or touch, keeping the cause of the first.

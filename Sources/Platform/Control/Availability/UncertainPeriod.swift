@@ -19,10 +19,12 @@ package struct UncertainPeriod: Codable, Hashable, Sendable {
     let outages: [Range<Instant>] = availability.outages.map { $0.from..<max($0.from, $0.until) }
     let holes: [Range<Instant>] = (outages + availability.gaps).sorted { $0.lowerBound < $1.lowerBound }
     var parts: [UncertainPeriod] = []
+    var rest: ArraySlice<Range<Instant>> = holes[...]
     for period in NotedOutages.union(periods) {
       let first: Instant = max(period.from, start)
       let last: Instant = min(period.until, end)
-      let within: [Range<Instant>] = holes.filter { $0.upperBound > first && $0.lowerBound < last }
+      rest = rest.drop { $0.upperBound <= first }
+      let within: [Range<Instant>] = rest.prefix { $0.lowerBound < last }.filter { $0.upperBound > first }
       let starts: [Instant] = [first] + within.map(\.upperBound)
       let ends: [Instant] = within.map(\.lowerBound) + [last]
       for (from, until) in zip(starts, ends) where from + NotedOutages.jitter < until {
