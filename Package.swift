@@ -264,7 +264,7 @@ let package = Package(
     unit.tests("ConnectionsTests", ["Balancing", "Base", "Connections", "Settings"]),
     unit.tests(
       "ControlTests",
-      ["Base", "baton", "ConfigFile", "ConfigText", "Control", "Settings", "System", argumentParser]
+      ["Base", "baton", "ConfigFile", "ConfigText", "Control", "Journal", "Settings", "System", argumentParser]
     ),
     unit.tests(
       "DocumentTests",

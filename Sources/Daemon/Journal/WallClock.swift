@@ -29,7 +29,8 @@ struct ClockCorrection {
   /// The kinds of records that the correction needs to see.
   static let kinds: Set<EventKind> = [.clock, .start]
 
-  private var error: Duration = .zero
+  /// What is added to the time of the next record.
+  private(set) var error: Duration = .zero
 
   /// Corrects the records of one agent, oldest first. Some of them precede its `start` record.
   static func corrected(_ records: [EventRecord]) -> [EventRecord] {

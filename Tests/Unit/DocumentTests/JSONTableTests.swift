@@ -49,7 +49,8 @@ struct JSONTableTests {
           node: "beta",
           from: .now,
           until: .now,
-          before: EventPosition(time: .now, sequence: 1)
+          before: EventPosition(time: .now, sequence: 1),
+          latestOnly: true
         )
       ), .why(group: "web"), .served(node: "beta"), .stats, .probes(group: "web"),
       .probe(name: "http", group: "web"), .record, .services(group: "web"),

@@ -13,6 +13,8 @@ package struct EventFilter: Hashable, Sendable {
   package var until: Timestamp?
   /// The event must precede this record. Only a search of the journal can check that.
   package var before: EventPosition?
+  /// Whether a search of the journal may omit records that later ones supersede. A daemon of 0.5.0 omits none.
+  package var latestOnly: Bool
 
   package init(
     group: String? = nil,
@@ -20,7 +22,8 @@ package struct EventFilter: Hashable, Sendable {
     node: String? = nil,
     from: Timestamp? = nil,
     until: Timestamp? = nil,
-    before: EventPosition? = nil
+    before: EventPosition? = nil,
+    latestOnly: Bool = false
   ) {
     self.kinds = kinds
     self.group = group
@@ -28,6 +31,7 @@ package struct EventFilter: Hashable, Sendable {
     self.from = from
     self.until = until
     self.before = before
+    self.latestOnly = latestOnly
   }
 
   /// Whether events from before the agent began are asked for, too.

@@ -10,8 +10,10 @@ enum OldJournal {
     return OutageCause(.software, isPlanned: true, cause.text)
   }
 
+  static let addition: String = "added group "
+
   /// Releases before 0.5.0 have no `group` events, and name groups only among the changes of a reload.
-  static func addedGroups(in changes: [String]) -> [String] { names(after: "added group ", in: changes) }
+  static func addedGroups(in changes: [String]) -> [String] { names(after: addition, in: changes) }
 
   static func removedGroups(in changes: [String]) -> [String] { names(after: "removed group ", in: changes) }
 

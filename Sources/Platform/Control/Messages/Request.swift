@@ -161,6 +161,7 @@ package struct Request: Hashable, Sendable {
       body.from = filter.from
       body.until = filter.until
       body.before = filter.before
+      body.latest = filter.latestOnly ? true : nil
       body.since = since
       body.limit = limit
       body.follow = follow ? true : nil
@@ -221,7 +222,8 @@ package struct Request: Hashable, Sendable {
             node: body.node,
             from: body.from,
             until: body.until,
-            before: try Self.checkPosition(body)
+            before: try Self.checkPosition(body),
+            latestOnly: body.latest ?? false
           )
         )
       case "why": .why(group: try Self.require(body.group, "group"))
@@ -313,5 +315,6 @@ package struct Request: Hashable, Sendable {
     var from: Timestamp?
     var until: Timestamp?
     var before: EventPosition?
+    var latest: Bool?
   }
 }

@@ -41,10 +41,7 @@ struct Report: ParsableCommand {
     let reports = try daemon.ask { (client) throws(ControlError) in
       let status = try client.status(group: group)
       let from: Timestamp = since?.time ?? status.time + .seconds(-30 * 86_400)
-      // Older pages are not needed, since the journal records each group's state again after a start.
-      let own: [EventRecord] = try client.journal(matching: .ofService) { page in
-        page.contains { $0.kind == .start && $0.time < from }
-      }
+      let own: [EventRecord] = try client.records(on: status.groups, since: from, beside: others)
       return AvailabilityReport.all(status.groups, [own] + others, from: from, until: status.time)
     }
     if json {
