@@ -85,6 +85,9 @@ struct DiagnosisTests {
       ("GET http://127.0.0.1/a?k=hunter2&token=x", "GET http://127.0.0.1/a?(left out)"),
       ("1 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff", "1 (left out)"),
       ("hook master exited with status 1: + mysql \"-phunter2\"\nnext", "hook master exited with status 1\nnext"),
+      ("a TOKEN\r\nhunter2\n\nnext\n", "a TOKEN (left out)\n\nnext\n"),
+      ("é\u{0}é api-key x secret y", "éé api-key (left out)"),
+      (String(repeating: "a", count: 32) + "-ff", "(left out)-ff"),
       ("configuration 9f3c21aa00b1c2d3 at 192.0.2.1", "configuration 9f3c21aa00b1c2d3 at 192.0.2.1"),
     ]
   )

@@ -57,26 +57,51 @@ enum Bundle {
 /// Takes out of a text what others must not know: what follows a word for a secret on its line, the login and query of a URL,
 /// programs' output, and anything that looks like a key.
 enum Redaction {
-  private static let words = [
+  private static let words: [[UInt8]] = [
     "password", "passwd", "secret", "token", "authorization", "cookie", "credential", "api-key", "apikey",
-  ]
+  ].map { Array($0.utf8) }
+  private static let scheme: [UInt8] = Array("://".utf8)
   static let mark = "(left out)"
 
   static func clean(_ text: String) -> String {
-    let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)
-    return lines.map { clean(line: ProgramOutput.removed(fromLine: Array($0.utf8))) }.joined(separator: "\n")
+    var cleaned: [UInt8] = []
+    for line in lines(of: Array(text.utf8)) {
+      cleaned += clean(line: ProgramOutput.removed(fromLine: Array(line)))
+      cleaned.append(UInt8(ascii: "\n"))
+    }
+    return String(decoding: cleaned.dropLast(), as: UTF8.self)
   }
 
-  private static func clean(line: [UInt8]) -> String {
+  /// CR LF ends no line, since it may stand within a secret or a program's output.
+  private static func lines(of bytes: [UInt8]) -> [ArraySlice<UInt8>] {
+    var lines: [ArraySlice<UInt8>] = []
+    var start: Int = 0
+    for index in bytes.indices where bytes[index] == 0x0a && (index == 0 || bytes[index - 1] != 0x0d) {
+      lines.append(bytes[start..<index])
+      start = index + 1
+    }
+    return lines + [bytes[start...]]
+  }
+
+  /// The index after the first occurrence of a word. Foundation's `firstRange` is far slower.
+  private static func end(of word: [UInt8], in line: [UInt8]) -> Int? {
+    let first: UInt8 = word[0]
+    for index in line.indices where line[index] == first && line[index...].starts(with: word) {
+      return index + word.count
+    }
+    return nil
+  }
+
+  private static func clean(line: [UInt8]) -> [UInt8] {
     let lower = line.map { (65...90).contains($0) ? $0 + 32 : $0 }
-    let ends = words.compactMap { word in lower.firstRange(of: Array(word.utf8))?.upperBound }
+    let ends: [Int] = words.compactMap { end(of: $0, in: lower) }
     let kept: [UInt8] = ends.min().map { Array(line[..<$0]) + Array(" \(mark)".utf8) } ?? line
-    return String(decoding: withoutKeys(withoutQuery(withoutLogins(kept))), as: UTF8.self)
+    return withoutKeys(withoutQuery(withoutLogins(kept)))
   }
 
   /// `scheme://user:password@host`
   private static func withoutLogins(_ line: [UInt8]) -> [UInt8] {
-    guard let start = line.firstRange(of: Array("://".utf8))?.upperBound else { return line }
+    guard let start = Self.end(of: scheme, in: line) else { return line }
     let authority = line[start...].prefix {
       $0 != UInt8(ascii: "/") && $0 != UInt8(ascii: " ") && $0 != UInt8(ascii: "\"")
     }
@@ -86,7 +111,7 @@ enum Redaction {
 
   /// `scheme://host/path?query`, and the rest of its line.
   private static func withoutQuery(_ line: [UInt8]) -> [UInt8] {
-    guard let start = line.firstRange(of: Array("://".utf8))?.upperBound,
+    guard let start = Self.end(of: scheme, in: line),
       let end = line[start...].firstIndex(of: UInt8(ascii: "?"))
     else { return line }
     return Array(line[...end]) + Array(mark.utf8)
@@ -94,15 +119,17 @@ enum Redaction {
 
   /// A key has 32 hexadecimal digits or more; a fingerprint has fewer.
   private static func withoutKeys(_ line: [UInt8]) -> [UInt8] {
-    var (result, run): ([UInt8], [UInt8]) = ([], [])
+    var result: [UInt8] = []
+    result.reserveCapacity(line.count)
+    var run: Int = 0
     for byte in line + [0] {
       switch byte {
-      case 48...57, 65...70, 97...102: run.append(byte)
+      case 48...57, 65...70, 97...102: run += 1
       default:
-        result += run.count >= 32 ? Array(mark.utf8) : run
-        run = []
-        if byte != 0 { result.append(byte) }
+        if run >= 32 { result.replaceSubrange((result.count - run)..., with: mark.utf8) }
+        run = 0
       }
+      if byte != 0 { result.append(byte) }
     }
     return result
   }
