@@ -7,17 +7,24 @@
 import Base
 
 /// What has become of some files.
-package struct Import: Sendable {
+package struct Import {
   /// Baton's file. With mistakes, it lacks what could not be read.
   package let text: String
-  /// The same without `heartbeat.timeout`, and with `run-hooks: when-final` in each group that has hooks.
-  package let fastText: String
+  private let cluster: ClusterFile
   /// The average outages after a power failure under keepalived, for each instance and each of its possible masters.
   package let keepalivedOutages: [Duration]
   /// The nodes' names, as Baton's file has them.
   package let nodes: [String]
   /// What there is to say, in the order of the files.
   package let findings: [Finding]
+
+  /// The file without `heartbeat.timeout`, and with `run-hooks: when-final` in each group that has hooks.
+  package var fastText: String {
+    var fast: ClusterFile = cluster
+    fast.timeout = nil
+    for index in fast.groups.indices { fast.groups[index].hooksWait = !fast.groups[index].hooks.isEmpty }
+    return fast.text
+  }
 
   /// Whether something could not be read, or could mean two things.
   package var hasMistakes: Bool { findings.contains { $0.kind == .mistake } }
@@ -67,7 +74,8 @@ extension Import {
       var hostFile = HostFile(Examples.removed(from: statements, &findings), path: path, identity: reader.identity)
       hostFile.mail.program = options.mailHook
       findings += hostFile.instances.isEmpty ? reader.findings.map(Self.withoutInstances) : reader.findings
-      findings += mistakes + hostFile.findings
+      findings += mistakes
+      findings += hostFile.findings
       hostFiles.append(hostFile)
     }
     let list = HostList(files: hostFiles, given: options.nodes)
@@ -80,14 +88,14 @@ extension Import {
     findings += builder.findings
     if options.keepsVRRP { findings = findings.map(\.besideVRRP) }
     text = builder.cluster.text
-    var fast: ClusterFile = builder.cluster
-    fast.timeout = nil
-    for index in fast.groups.indices { fast.groups[index].hooksWait = !fast.groups[index].hooks.isEmpty }
-    fastText = fast.text
+    cluster = builder.cluster
     keepalivedOutages = builder.takeovers.map(\.outage)
     nodes = list.hosts.map(\.name)
-    // A file that is read for several hosts says everything several times.
-    self.findings = findings.uniqued()
+    // A file that is read for several hosts says everything several times. Nearly every line has a finding of the kind
+    // `translated`, and the report merges those anyway.
+    var known: Set<Finding> = []
+    findings.removeAll { $0.kind != .translated && !known.insert($0).inserted }
+    self.findings = findings
   }
 
   /// Where a host has no instance, an `include` that found nothing is the likely cause.

@@ -25,7 +25,7 @@ enum KeepalivedControl {
   static func findings(in file: HostFile, readScript: @escaping (String) -> String?) -> [Finding] {
     let trackers: [Tracker] = file.instances.flatMap(\.trackers) + file.syncGroups.flatMap(\.trackers)
     let tracked = Set<String>(trackers.filter { $0.kind == .script }.map(\.name))
-    let members: [VirtualServer.Member] = file.virtualServers.flatMap(\.members)
+    let members: FlattenSequence<[[VirtualServer.Member]]> = file.virtualServers.map(\.members).joined()
     let notifications: [Notifications] = file.instances.map(\.notifications) + file.syncGroups.map(\.notifications)
     var uses: [Use] = file.checks.filter { $0.kind == .script && tracked.contains($0.name) }.map {
       Use(command: ShellLine($0.subject).command, place: $0.place, isCheck: true, isSuspect: true)
@@ -36,12 +36,16 @@ enum KeepalivedControl {
     for (event, program) in members.flatMap({ $0.programs.sorted { $0.key < $1.key } }) {
       uses.append(Use(command: program.command, place: program.place, isSuspect: event == "server-down"))
     }
-    for check in members.flatMap(\.checks) where check.kind == .program {
+    for check in members.map(\.checks).joined() where check.kind == .program {
       uses.append(Use(command: ShellLine(check.command).command, place: check.place))
     }
     var reader = ScriptReader(folder: SourceFile(path: file.path, text: "").directory, read: readScript)
-    return uses.flatMap { findings(about: $0, &reader) }
+    var known: Remarks = [:]
+    return uses.flatMap { findings(about: $0, &reader, &known) }
   }
+
+  /// The findings about each script, by its path and by whether it is a check. Thousands of checks may run the same one.
+  private typealias Remarks = [String: [Bool: [Finding]]]
 
   private struct Use {
     let command: [String]
@@ -51,7 +55,7 @@ enum KeepalivedControl {
     var isSuspect: Bool = false
   }
 
-  private static func findings(about use: Use, _ reader: inout ScriptReader) -> [Finding] {
+  private static func findings(about use: Use, _ reader: inout ScriptReader, _ known: inout Remarks) -> [Finding] {
     let (scripts, isIncomplete): ([ScriptReader.Script], Bool) = reader.scripts(runBy: use.command)
     // The name of a script or of a file beside keepalived.conf says nothing about what the command does.
     let line: String = use.command.joined(separator: " ").split(separator: " ").filter { word in
@@ -59,7 +63,12 @@ enum KeepalivedControl {
         && !scripts.contains { $0.path == word && !$0.path.contains("/init.d/") }
     }.joined(separator: " ")
     var found: [Finding] = [finding(in: line, of: nil, use)].compactMap(\.self)
-    found += scripts.compactMap { finding(in: $0.text, of: $0.path, use) }
+    for script in scripts {
+      let remarks: [Finding] =
+        known[script.path]?[use.isCheck] ?? [finding(in: script.text, of: script.path, use)].compactMap(\.self)
+      known[script.path, default: [:]][use.isCheck] = remarks
+      found += remarks.map { Finding($0.kind, at: use.place, $0.text, advice: $0.advice) }
+    }
     found += scripts.compactMap { lackOfInterpreter(in: $0, use) }
     guard use.isSuspect, isIncomplete else { return found }
     let text: String =

@@ -14,6 +14,8 @@ struct ScriptReader {
   private let folder: String
   private let read: (String) -> String?
   private var known: [String: String?] = [:]
+  /// The absolute paths in each script. Thousands of checks may run the same one.
+  private var paths: [String: [String]] = [:]
 
   static let keepalivedFolder: String = "/etc/keepalived/"
   private static let systemFolders: [String] = ["/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"]
@@ -49,7 +51,9 @@ struct ScriptReader {
         }
         guard !text.isEmpty, isRun || isNamedAsScript || text.hasPrefix("#!") else { continue }
         found.append(Script(path: path, text: text))
-        queue.append((Self.words(in: text), false))
+        let named: [String] = paths[path] ?? Self.words(in: text).filter { $0.hasPrefix("/") }.uniqued()
+        paths[path] = named
+        queue.append((named, false))
       }
     }
     return (found, isIncomplete)

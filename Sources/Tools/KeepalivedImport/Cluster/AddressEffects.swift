@@ -13,8 +13,8 @@ struct AddressEffects {
 
   var findings: [Finding] { [preference, loopback, silentLink].compactMap(\.self) }
 
-  private var device: String { vip.interface ?? interface(of: instance) }
-  private var instances: [Instance] { host.file?.instances ?? [] }
+  private var device: String { vip.interface ?? host.interface(of: instance) }
+  private var advertising: Set<String> { host.file?.advertisingInterfaces ?? [] }
   private var hasPrefix: Bool { vip.subnet.prefixLength < vip.address.width }
   private var isInNodeSubnet: Bool { host.addresses.contains(where: vip.subnet.contains) }
   /// keepalived deprecates only a /128.
@@ -29,7 +29,7 @@ struct AddressEffects {
       return route.device == device || route.gateway.map(vip.subnet.contains) == true
     }
     let hasOtherSubnet: Bool = host.addresses.contains { $0.family == .v6 && !$0.isLinkLocal }
-    return bringsDefaultRoute || hasOtherSubnet || !instances.contains(where: advertisesOnDevice)
+    return bringsDefaultRoute || hasOtherSubnet || !advertising.contains(device)
   }
 
   private var preference: Finding? {
@@ -53,19 +53,13 @@ struct AddressEffects {
 
   /// Advertisements reveal a silent link even where keepalived does not track it.
   private var silentLink: Finding? {
-    guard !vip.isTracked || !instance.isTracked, advertisesOnDevice(instance) else { return nil }
-    guard !instances.allSatisfy(advertisesOnDevice) else { return nil }
+    guard !vip.isTracked || !instance.isTracked, host.interface(of: instance) == device else { return nil }
+    guard advertising.count > 1 else { return nil }
     return finding(
       .warning,
       "with `track: false`, the VIP stays on a silent link while heartbeats take another path; keepalived failed over",
       "remove `track: false` unless the group speaks VRRP"
     )
-  }
-
-  private func advertisesOnDevice(_ instance: Instance) -> Bool { interface(of: instance) == device }
-
-  private func interface(of instance: Instance) -> String {
-    instance.interface ?? host.file?.defaultInterface ?? "eth0"
   }
 
   private func finding(_ kind: Finding.Kind, _ text: String, _ advice: String? = nil) -> Finding {

@@ -86,16 +86,9 @@ struct ClusterBuilder {
 
   /// Gives each group a unique name that consists of the characters that Baton allows.
   private mutating func nameGroups() {
-    var taken: Set<String> = []
+    var names = UniqueNames()
     for index in cluster.groups.indices {
-      let name = PlainName.make(of: cluster.groups[index].name, else: "group")
-      var unique = name
-      var number = 2
-      while !taken.insert(unique).inserted {
-        unique = "\(name)-\(number)"
-        number += 1
-      }
-      cluster.groups[index].name = unique
+      cluster.groups[index].name = names.take(PlainName.make(of: cluster.groups[index].name, else: "group"))
     }
   }
 
@@ -150,6 +143,27 @@ extension Tracker {
     case (.script, .script), (.process, .process), (.file, .file): return true
     default: return false
     }
+  }
+}
+
+/// Numbers the names that are taken already: `http`, `http-2`, `http-3`.
+struct UniqueNames {
+  private let stem: Int
+  private var taken: Set<String> = []
+  private var lastNumbers: [String: Int] = [:]
+
+  /// - Parameter stem: How many characters of a name stand before a number.
+  init(stem: Int = .max) { self.stem = stem }
+
+  mutating func take(_ wanted: String) -> String {
+    var name: String = wanted
+    while !taken.insert(name).inserted {
+      let start = String(wanted.prefix(stem))
+      let number: Int = lastNumbers[start, default: 1] + 1
+      lastNumbers[start] = number
+      name = "\(start)-\(number)"
+    }
+    return name
   }
 }
 

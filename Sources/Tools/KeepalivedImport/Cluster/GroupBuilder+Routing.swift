@@ -13,8 +13,10 @@ extension GroupBuilder {
     let name = { (interface: String) in names.filter { $0.value == interface }.keys.min() ?? interface }
     let routes = model.routes.map { $0.renamingInterface(name) }
     let rules = model.rules.map { $0.renamingInterface(name) }
-    result.routes += routes.filter { !result.routes.contains($0) }
-    result.rules += rules.filter { !result.rules.contains($0) }
+    result.routes += routes.filter { !knownRoutes.contains($0) }
+    result.rules += rules.filter { !knownRules.contains($0) }
+    knownRoutes.formUnion(routes)
+    knownRules.formUnion(rules)
     for route in routes { warnOfRival(of: route) }
     for (host, instance) in members where host != first {
       let isSame =

@@ -29,7 +29,7 @@ extension GroupBuilder {
         return Finding(.mistake, at: advertising.instance.place, text, advice: obstacle.advice)
       }
     }
-    setApart(allBut: first.advertising.addresses)
+    setApart(allBut: Set(first.advertising.addresses))
     noteIgnoredPassword(first.advertising)
     let spoken: [Setting] = settings(like: first.advertising, peers: peers(of: members))
     result.vrrp = [Setting("protocol", .text("vrrp")), Setting("virtual-router", .number(number))]
@@ -38,7 +38,7 @@ extension GroupBuilder {
   }
 
   /// The advertised addresses come first, since the first one decides the family.
-  private mutating func setApart(allBut advertised: [IPAddress]) {
+  private mutating func setApart(allBut advertised: Set<IPAddress>) {
     for index in result.addresses.indices {
       result.addresses[index].isAdvertised = advertised.contains(result.addresses[index].address)
     }

@@ -10,6 +10,10 @@ struct GroupBuilder {
   var interfaces: [Int: [String: String]] = [:]
   var findings: [Finding] = []
   private(set) var takeovers: [Takeover] = []
+  /// The position of each address in `result`, while the addresses are added.
+  private var positions: [IPAddress: Int] = [:]
+  var knownRoutes: Set<VirtualRoute> = []
+  var knownRules: Set<VirtualRule> = []
 
   init(bundle: Bundle, hosts: [ImportedHost]) {
     (self.bundle, self.hosts) = (bundle, hosts)
@@ -75,14 +79,14 @@ struct GroupBuilder {
   }
 
   mutating func note(_ kind: Finding.Kind, _ text: String, _ advice: String) {
-    findings.append(Finding(kind, at: bundle.instances.first?.place, "\(quoted(bundle.name)) \(text)", advice: advice))
+    findings.append(Finding(kind, at: bundle.place, "\(quoted(bundle.name)) \(text)", advice: advice))
   }
 
   // MARK: Addresses
 
   private mutating func addAddresses(of router: VirtualRouter) {
     let members = router.members.sorted { $0.key < $1.key }
-    let own = members.map { interface(of: $0.value, on: $0.key) }
+    let own = members.map { hosts[$0.key].interface(of: $0.value) }
     guard let main = own.first else { return }
     if result.interface.isEmpty { result.interface = main }
     for ((host, instance), interface) in zip(members, own) {
@@ -101,8 +105,8 @@ struct GroupBuilder {
   }
 
   private mutating func add(_ address: Instance.Address, on interface: String, of host: Int, _ instance: Instance) {
-    let isTracked = address.isTracked && (instance.isTracked || interface != self.interface(of: instance, on: host))
-    if let known = result.addresses.firstIndex(where: { $0.address == address.address }) {
+    let isTracked = address.isTracked && (instance.isTracked || interface != hosts[host].interface(of: instance))
+    if let known = positions[address.address] {
       interfaces[host, default: [:]][result.addresses[known].interface ?? result.interface] = interface
       result.addresses[known].isTracked = result.addresses[known].isTracked && isTracked
       return
@@ -120,6 +124,7 @@ struct GroupBuilder {
     }
     let effects = AddressEffects(vip: address, instance: instance, host: hosts[host])
     findings += effects.findings
+    positions[address.address] = result.addresses.count
     result.addresses.append(
       ClusterFile.Address(
         address: address.address,
@@ -131,10 +136,6 @@ struct GroupBuilder {
         isPreferred: effects.isPreferred
       )
     )
-  }
-
-  private func interface(of instance: Instance, on host: Int) -> String {
-    instance.interface ?? hosts[host].file?.defaultInterface ?? "eth0"
   }
 
   // MARK: Election

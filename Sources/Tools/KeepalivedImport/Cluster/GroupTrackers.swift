@@ -24,6 +24,7 @@ struct GroupTrackers {
   }
 
   private(set) var entries: [Entry] = []
+  private var positions: [Key: Int] = [:]
   private let file: HostFile?
 
   init(bundle: Bundle, host: Int, file: HostFile?) {
@@ -70,7 +71,10 @@ struct GroupTrackers {
 
   /// A fault in one instance moves the group, whatever weight another one gives the same check.
   private mutating func add(_ entry: Entry) {
-    guard let index = entries.firstIndex(where: { $0.key == entry.key }) else { return entries.append(entry) }
+    guard let index = positions[entry.key] else {
+      positions[entry.key] = entries.count
+      return entries.append(entry)
+    }
     if entry.weight == 0, entries[index].weight != 0 { entries[index] = entry }
   }
 

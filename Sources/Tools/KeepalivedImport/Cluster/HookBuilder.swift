@@ -135,7 +135,8 @@ struct HookBuilder {
   private mutating func faults(on host: Int) -> [Command] {
     let stops = commands(.stop, on: host, withAny: false)
     let faults = commands(.fault, on: host, withAny: false)
-    let anyway = commands(.fault, on: host).filter { !faults.contains($0) }
+    let known = Set<Command>(faults)
+    let anyway = commands(.fault, on: host).filter { !known.contains($0) }
     guard stops != faults, let user = (stops + faults).map(\.user).min() else { return faults + anyway }
     if let stop = notifications(on: host).compactMap({ $0.programs.programs[.stop] }).first {
       let text: String = "the script does not run when the agent stops on a host that is in the fault state already"

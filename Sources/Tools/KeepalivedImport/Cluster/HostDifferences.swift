@@ -66,24 +66,27 @@ enum HostDifferences {
     }
     return settings.filter(\.differs).map {
       let text: String = "\($0.name) is not the same everywhere in \(quoted(bundle.name))"
-      return Finding(.warning, at: bundle.instances.first?.place, text, advice: $0.outcome)
+      return Finding(.warning, at: bundle.place, text, advice: $0.outcome)
     }
   }
 
   /// The numbers of the routers that a host's sync group ties together.
   private static func syncedRouters(of bundle: Bundle, on host: Int) -> [Int] {
     guard bundle.routers.count > 1, let group = bundle.syncGroups[host] else { return [] }
-    return bundle.routers.indices.filter { group.members.contains(bundle.routers[$0].members[host]?.name ?? "") }
+    let names = Set<String>(group.members)
+    return bundle.routers.indices.filter { names.contains(bundle.routers[$0].members[host]?.name ?? "") }
   }
 
   private struct Compared {
+    /// Empty unless it differs.
     let name: String
     let differs: Bool
     /// How the imported file resolves the difference.
     let outcome: String
 
-    init<Element: Hashable>(_ name: String, _ values: [Element], _ outcome: String) {
-      (self.name, differs, self.outcome) = (name, Set(values).count > 1, outcome)
+    init<Element: Equatable>(_ name: @autoclosure () -> String, _ values: [Element], _ outcome: String) {
+      differs = values.contains { $0 != values[0] }
+      (self.name, self.outcome) = (differs ? name() : "", outcome)
     }
   }
 }

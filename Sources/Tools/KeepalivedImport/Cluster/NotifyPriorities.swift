@@ -7,6 +7,7 @@ struct NotifyPriorities {
   private var added: [Int: Int] = [:]
   /// The change that each probe's failure causes, in the order of the probes.
   private var changes: [(probe: String, points: Int)] = []
+  private var probes: Set<String> = []
 
   /// - Parameter canFail: Whether keepalived ever saw the check fail.
   mutating func add(_ entry: GroupTrackers.Entry, on host: Int, as probe: String, canFail: Bool) {
@@ -14,7 +15,7 @@ struct NotifyPriorities {
     guard entry.changesPriority, entry.tracker.kind != .file, entry.weight != 0 else { return }
     let sign: Int = entry.tracker.isReversed || entry.check?.isReversed == true ? -1 : 1
     added[host, default: 0] += sign * max(entry.weight, 0)
-    guard canFail, !changes.contains(where: { $0.probe == probe }) else { return }
+    guard canFail, probes.insert(probe).inserted else { return }
     changes.append((probe, -sign * abs(entry.weight)))
   }
 

@@ -18,6 +18,8 @@ struct ProbeBuilder {
   private let virtualAddresses: [IPAddress]
   /// The checks that have become probes, in the order of those probes.
   private var known: [Known] = []
+  private var positions: [GroupTrackers.Key: Int] = [:]
+  private var probeNames = UniqueNames(stem: 58)
 
   /// Comparing each unknown name with every check would take quadratic time in a generated file.
   private static let mostSuggestions: Int = 100
@@ -88,13 +90,15 @@ struct ProbeBuilder {
     findings += probe.findings
     raised[host, default: 0] += probe.raises
     let key = GroupTrackers.Key(kind: tracker.kind, name: tracker.name)
-    let place: Int? = known.firstIndex { $0.key == key }
-    let name: String = place.map { result[$0].name } ?? freeName(for: tracker)
+    let place: Int? = positions[key]
+    let name: String =
+      if let place { result[place].name } else { probeNames.take(PlainName.make(of: tracker.name, else: "check")) }
     notifyPriorities.add(entry, on: host, as: name, canFail: !probe.stoppedKeepalived)
     if let index = place {
       known[index].hosts.append(host)
       return compare(probe, with: known[index], on: host)
     }
+    positions[key] = known.count
     known.append(Known(key: key, settings: probe.settings, hosts: [host]))
     effects.insert(probe.effect)
     result.append(ClusterFile.Probe(name: name, remark: probe.remark, settings: probe.settings))
@@ -104,16 +108,6 @@ struct ProbeBuilder {
     guard tracker.kind == .script else { return .unremarkable }
     let members: [ImportedHost] = bundle.members.map { hosts[$0] } + hosts.filter { $0.file == nil }
     return CheckTarget(ofScript: tracker.name, hosts: members, virtualAddresses: virtualAddresses)
-  }
-
-  private func freeName(for tracker: Tracker) -> String {
-    let plain: String = PlainName.make(of: tracker.name, else: "check")
-    var (name, number): (String, Int) = (plain, 1)
-    while result.contains(where: { $0.name == name }) {
-      number += 1
-      name = "\(plain.prefix(58))-\(number)"
-    }
-    return name
   }
 
   private mutating func noteUndefined(_ tracker: Tracker, on host: Int) {

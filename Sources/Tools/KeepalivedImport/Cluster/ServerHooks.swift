@@ -22,13 +22,14 @@ struct ServerHooks {
   ///   - user: The user that programs run as, unless the file names one.
   mutating func add(_ text: ServiceText, as service: String, in group: Int, user: String, mail: MailAlerts) {
     for member in text.members {
+      let server: String = "\(service) \(text.name(of: member))"
       for hook in ["server-up", "server-down"] {
         let program = member.programs[hook]
         findings += program?.findings(defaultUser: user) ?? []
         let commands: [[String]] = [program?.command, mail.command(for: member)].compactMap(\.self)
         entries[group, default: []].append(
           Entry(
-            server: "\(service) \(text.name(of: member))",
+            server: server,
             hook: hook,
             command: commands.isEmpty ? [] : HookBuilder.joined(commands),
             user: program.map { $0.user ?? user }
@@ -59,8 +60,9 @@ struct ServerHooks {
 
   /// A line of shell that runs what belongs to the server.
   private static func choice(_ entries: [Entry], _ commands: [[String]]) -> String {
+    let byCommand: [[String]: [Entry]] = Dictionary(grouping: entries, by: \.command)
     let cases = commands.filter { !$0.isEmpty }.map { command in
-      let servers = entries.filter { $0.command == command }.map { "\"\($0.server)\"" }.uniqued()
+      let servers = byCommand[command, default: []].map { "\"\($0.server)\"" }.uniqued()
       return "\(servers.joined(separator: "|"))) \(Program.quotedForShell(command));;"
     }
     return "case \"$BATON_SERVICE $BATON_SERVER\" in \(cases.joined(separator: " ")) esac"

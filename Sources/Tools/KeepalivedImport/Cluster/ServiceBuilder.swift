@@ -10,8 +10,9 @@ struct ServiceBuilder {
   /// What was built, and on which host it was found first.
   private var known: [Key: (settings: [Setting], hooks: [[String: [String]]], host: Int, name: String)] = [:]
   private var seen: [Int: Set<Key>] = [:]
-  /// The groups that have each address.
-  private var homes: [IPAddress: [Int]] = [:]
+  private let vips: VIPIndex
+  /// The names of each group's services.
+  private var serviceNames: [Int: UniqueNames] = [:]
 
   /// The group and traffic of a service, which must be unique.
   private struct Key: Hashable {
@@ -21,9 +22,7 @@ struct ServiceBuilder {
 
   init(hosts: [ImportedHost], groups: [ClusterFile.Group]) {
     (self.hosts, self.groups) = (hosts, groups)
-    for (index, group) in groups.enumerated() {
-      for address in group.addresses { homes[address.address, default: []].append(index) }
-    }
+    vips = VIPIndex(groups)
   }
 
   mutating func build() {
@@ -61,7 +60,7 @@ struct ServiceBuilder {
       )
     }
     for (group, traffic) in place(traffic, of: server) {
-      var text = ServiceText(server: server, traffic: traffic, group: groups[group], hosts: hosts)
+      var text = ServiceText(server: server, traffic: traffic, group: group, vips: vips, hosts: hosts)
       text.build(user: file.programUser)
       findings += text.findings
       guard !text.members.isEmpty else { continue }
@@ -88,12 +87,7 @@ struct ServiceBuilder {
       }
       return nil
     }
-    var name = text.name
-    var number = 2
-    while groups[key.group].services.contains(where: { $0.name == name }) {
-      name = "\(text.name)-\(number)"
-      number += 1
-    }
+    let name: String = serviceNames[key.group, default: UniqueNames()].take(text.name)
     known[key] = (text.settings, hooks, host, name)
     groups[key.group].services.append(
       ClusterFile.Service(
@@ -147,13 +141,13 @@ struct ServiceBuilder {
   /// Assigns a virtual server's traffic to the groups that have its addresses, with one entry for each port or mark.
   private mutating func place(_ traffic: [BalancedTraffic], of server: VirtualServer) -> [(Int, ServiceText.Traffic)] {
     var result: [(Int, ServiceText.Traffic)] = []
+    let byPort: [Int?: [BalancedTraffic]] = Dictionary(grouping: traffic, by: \.port)
     for port in traffic.filter({ $0.mark == nil }).map(\.port).uniqued() {
-      let spans = AddressSpans(spans: traffic.filter { $0.port == port }.compactMap(\.addresses))
-      let candidates: [Int] = spans.spans.flatMap { span -> [Int] in
-        span.lowerBound == span.upperBound ? homes[span.lowerBound] ?? [] : Array(groups.indices)
-      }
-      let found = Set(candidates).sorted().flatMap { index in
-        let addresses = groups[index].addresses.map(\.address).filter(spans.contains)
+      let spans: [ClosedRange<IPAddress>] = byPort[port, default: []].compactMap(\.addresses)
+      let matches: [VIPIndex.Entry] = spans.flatMap { vips.entries(in: $0) }.uniqued()
+      let byGroup: [Int: [VIPIndex.Entry]] = Dictionary(grouping: matches, by: \.group)
+      let found: [(Int, [IPAddress])] = byGroup.keys.sorted().flatMap { (index: Int) -> [(Int, [IPAddress])] in
+        let addresses: [IPAddress] = byGroup[index, default: []].sorted { $0.position < $1.position }.map(\.address)
         return addresses.map(\.family).uniqued().map { family in (index, addresses.filter { $0.family == family }) }
       }
       if found.isEmpty { noteWithoutGroup(server, spans) }
@@ -169,8 +163,8 @@ struct ServiceBuilder {
     return result
   }
 
-  private mutating func noteWithoutGroup(_ server: VirtualServer, _ spans: AddressSpans) {
-    let first = spans.spans.first.map { "\($0.lowerBound)" } ?? "the address"
+  private mutating func noteWithoutGroup(_ server: VirtualServer, _ spans: [ClosedRange<IPAddress>]) {
+    let first = spans.first.map { "\($0.lowerBound)" } ?? "the address"
     note(
       .decision,
       server,
@@ -191,8 +185,7 @@ struct ServiceBuilder {
   /// Guesses the group of a firewall mark, since the file does not say which addresses get that mark.
   private mutating func home(of mark: Int, _ server: VirtualServer, near other: Int?) -> Int? {
     if let other { return other }
-    let family = server.members.first?.address.family
-    let fitting = groups.indices.filter { groups[$0].addresses.contains { $0.address.family == family } }
+    let fitting: [Int] = server.members.first.flatMap { vips.groups[$0.address.family] } ?? []
     if fitting.count > 1 {
       note(
         .warning,

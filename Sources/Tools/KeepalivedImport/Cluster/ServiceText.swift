@@ -11,20 +11,34 @@ struct ServiceText {
 
   let server: VirtualServer
   let traffic: Traffic
-  let group: ClusterFile.Group
+  /// The number of the service's group.
+  let group: Int
+  let vips: VIPIndex
   let hosts: [ImportedHost]
   /// The real servers that Baton supports.
   private(set) var members: [VirtualServer.Member] = []
   /// The service's settings, except those that select its traffic.
   private(set) var settings: [Setting] = []
   private(set) var findings: [Finding] = []
+  /// Where `members` receive the traffic.
+  private var destinations: Set<Destination> = []
 
-  init(server: VirtualServer, traffic: Traffic, group: ClusterFile.Group, hosts: [ImportedHost]) {
-    (self.server, self.traffic, self.group, self.hosts) = (server, traffic, group, hosts)
+  private struct Destination: Hashable {
+    let address: IPAddress
+    let port: Int?
+  }
+
+  init(server: VirtualServer, traffic: Traffic, group: Int, vips: VIPIndex, hosts: [ImportedHost]) {
+    (self.server, self.traffic, self.group, self.vips, self.hosts) = (server, traffic, group, vips, hosts)
   }
 
   mutating func build(user: String) {
-    for member in server.members where fits(member, server.members.first) { members.append(member) }
+    members.reserveCapacity(server.members.count)
+    let first: VirtualServer.Member? = server.members.first
+    for member in server.members where fits(member, first) {
+      members.append(member)
+      destinations.insert(Destination(address: member.address, port: port(of: member)))
+    }
     guard !members.isEmpty else { return }
     if let scheduler = server.scheduler, scheduler != .wlc { add("scheduler", .text(scheduler.rawValue)) }
     if server.forwarding != .nat { add("forwarding", .text(server.forwarding.rawValue)) }
@@ -71,8 +85,7 @@ struct ServiceText {
     case .mark(let mark): return [Setting("mark", .number(mark))]
     case .port(let port, let addresses):
       let port = Setting("port", .text(transport == .tcp ? "\(port)" : "\(port)/\(transport.rawValue)"))
-      let all = group.addresses.map(\.address).filter { $0.family == addresses.first?.family }
-      if all == addresses { return [port] }
+      if let family, vips.count(of: family, in: group) == addresses.count { return [port] }
       let values = addresses.map { Value.text("\($0)") }
       return [port, Setting("address", values.count == 1 ? values[0] : .list(values))]
     }
@@ -116,7 +129,7 @@ struct ServiceText {
     if member.address.family != (family ?? first?.address.family) {
       return ("is of another family than the virtual address", "make a service for each family")
     }
-    if group.addresses.contains(where: { $0.address == member.address }) {
+    if vips.entries(in: member.address...member.address).contains(where: { $0.group == group }) {
       return ("is the virtual address itself", "write the server's own address")
     }
     if member.address.isLoopback, let own = member.port, own != port {
@@ -125,8 +138,7 @@ struct ServiceText {
         "a host answers itself at the port of the service; have a program listen there"
       )
     }
-    let endpoint = port(of: member)
-    let isKnown = members.contains { $0.address == member.address && port(of: $0) == endpoint }
+    let isKnown: Bool = destinations.contains(Destination(address: member.address, port: port(of: member)))
     return isKnown ? ("is there twice", "remove one of the two") : nil
   }
 

@@ -50,6 +50,7 @@ struct Bundle {
 
   /// Of a sync group, or of the first router.
   var name: String { syncGroups.min { $0.key < $1.key }?.value.name ?? routers.first?.name ?? "" }
+  var place: FileLine? { routers.first?.first?.place }
   var instances: [Instance] { routers.flatMap { $0.members.sorted { $0.key < $1.key }.map(\.value) } }
 
   /// The indexes of the hosts that have any of the routers, in ascending order.

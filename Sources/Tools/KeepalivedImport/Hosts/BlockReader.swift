@@ -4,13 +4,19 @@ import Base
 
 /// Reads one block of a host's file.
 struct BlockReader {
-  let section: Section
+  private(set) var section: Section
   /// Which block of a `virtual_server` it is; nil in other sections.
-  private let level: Grammar.Level?
+  private var level: Grammar.Level?
   private(set) var findings: [Finding] = []
 
-  init(_ section: Section, level: Grammar.Level? = nil) {
-    (self.section, self.level) = (section, level)
+  init(_ section: Section) { self.section = section }
+
+  /// Reads a block of a `virtual_server`. With a reader for each, the findings would be copied at every level.
+  mutating func read(_ block: Statement, as inner: Grammar.Level, _ body: (inout BlockReader, Statement) -> Void) {
+    let outer: (Section, Grammar.Level?) = (section, level)
+    (section, level) = (.balancer, inner)
+    read(block.body, body)
+    (section, level) = outer
   }
 
   /// Hands every statement that keepalived knows here, and that counts, to `body`.

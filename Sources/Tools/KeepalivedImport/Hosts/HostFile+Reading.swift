@@ -26,6 +26,7 @@ extension HostFile {
     findings = reader.findings + LooseEnds(in: self, statements).findings
     findings = mail.revised(findingsOf: self)
     checksByName = Dictionary(grouping: checks, by: \.name)
+    advertisingInterfaces = Set(instances.map { [defaultInterface] in $0.device(default: defaultInterface) })
     Adjustments.apply(to: &self)
   }
 

@@ -22,6 +22,8 @@ struct HostFile {
   /// The checks, indexed by name.
   var checksByName: [String: [Check]] = [:]
   var instances: [Instance] = []
+  /// The interfaces on which the instances speak VRRP.
+  var advertisingInterfaces: Set<String> = []
   var syncGroups: [SyncGroup] = []
   var virtualServers: [VirtualServer] = []
   /// `virtual_server_group`, by name.
@@ -100,6 +102,8 @@ struct Instance {
 
     var subnet: IPNetwork { IPNetwork(of: address, prefixLength: prefixLength ?? address.width) }
   }
+
+  func device(default other: String?) -> String { interface ?? other ?? "eth0" }
 
   /// The owner of an address outranks everybody and is never lowered.
   var isOwner: Bool { priority == 255 }

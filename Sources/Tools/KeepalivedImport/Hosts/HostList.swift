@@ -21,6 +21,8 @@ struct ImportedHost {
   var bind: IPAddress?
   /// Nil if the host is known only from other hosts' files or from `--node`.
   var file: HostFile?
+
+  func interface(of instance: Instance) -> String { instance.device(default: file?.defaultInterface) }
 }
 
 /// Puts the hosts together from their files and from what the user says.

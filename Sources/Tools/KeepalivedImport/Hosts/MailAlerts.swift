@@ -71,7 +71,7 @@ struct MailAlerts {
     let isAsked: Bool = (file.instances.map(\.notifications) + file.syncGroups.map(\.notifications)).contains(
       where: isWanted
     )
-    let servers: [VirtualServer.Member] = file.virtualServers.flatMap(\.members)
+    let servers: FlattenSequence<[[VirtualServer.Member]]> = file.virtualServers.map(\.members).joined()
     guard let server, command != nil else {
       guard isAsked || servers.contains(where: { $0.sendsMail == true }) else { return file.findings }
       let text: String = "keepalived sends no mail without `notification_email` and `smtp_server`, so no hook does"

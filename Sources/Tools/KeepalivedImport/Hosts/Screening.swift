@@ -11,12 +11,18 @@ struct Screening {
   /// Nil for one that a later statement has replaced.
   private var kept: [Statement?] = []
   /// Where in `kept` each setting stands.
-  private var positions: [[String]: Int] = [:]
+  private var positions: [Key: Int] = [:]
+
+  private struct Key: Hashable {
+    let word: String
+    let name: String?
+  }
 
   var statements: [Statement] { kept.compactMap(\.self) }
 
   init(_ statements: [Statement], in section: Section, level: Grammar.Level?) {
     (self.section, self.level) = (section, level)
+    kept.reserveCapacity(statements.count)
     for statement in statements {
       // Any other word is reported as a whole, with all that follows it.
       let fate: Fate? = KnownWords.fate(of: statement.name, in: section)
@@ -47,7 +53,7 @@ struct Screening {
 
   /// The statement with no more than its reader takes; nil when it lacks something.
   private mutating func trimmed(_ statement: Statement) -> Statement? {
-    let name: String = quoted(statement.name)
+    var name: String { quoted(statement.name) }
     let values: ClosedRange<Int> = Grammar.values(of: statement, in: section)
     let form: Grammar.Block = Grammar.block(of: statement.name, in: section)
     var result: Statement = statement
@@ -112,9 +118,12 @@ struct Screening {
 
   private mutating func keep(_ statement: Statement) {
     let rule: Grammar.Repetition = Grammar.repetition(of: statement.name, in: section)
-    let name: [String] = Grammar.hasName(statement.name, in: section) ? statement.arguments : []
-    let key: [String] = [Grammar.synonyms[statement.name] ?? statement.name] + name
-    if rule != .adds, let position = positions[key], let earlier = kept[position] {
+    guard rule != .adds else { return kept.append(statement) }
+    let key = Key(
+      word: Grammar.synonyms[statement.name] ?? statement.name,
+      name: Grammar.hasName(statement.name, in: section) ? statement.value : nil
+    )
+    if let position = positions[key], let earlier = kept[position] {
       guard rule != .merges else {
         kept[position]?.block = earlier.body + statement.body
         return

@@ -7,12 +7,10 @@ extension ServerCheck {
   init?(_ block: Statement, _ outer: inout BlockReader) {
     guard let kind = Kind(rawValue: block.name) else { return nil }
     self.init(kind: kind, place: block.place)
-    var reader = BlockReader(.balancer, level: .check)
-    reader.read(block.body) { reader, statement in read(statement, &reader) }
+    outer.read(block, as: .check) { reader, statement in read(statement, &reader) }
     for earlier in block.body.filter({ $0.name == "host" }).dropLast() {
-      reader.add(.warning, earlier, "a server has one probe, which asks the last `host`")
+      outer.add(.warning, earlier, "a server has one probe, which asks the last `host`")
     }
-    outer.add(reader.findings)
   }
 
   /// The words that only some kinds of check have.
@@ -73,8 +71,7 @@ extension ServerCheck {
 
 extension ServerCheck.Page {
   fileprivate init(_ block: Statement, _ outer: inout BlockReader) {
-    var reader = BlockReader(.balancer, level: .page)
-    reader.read(block.body) { _, statement in
+    outer.read(block, as: .page) { _, statement in
       switch statement.name {
       case "path": path = statement.value ?? path
       case "status_code": statuses += statement.arguments
@@ -82,7 +79,6 @@ extension ServerCheck.Page {
       default: break
       }
     }
-    outer.add(reader.findings)
   }
 }
 

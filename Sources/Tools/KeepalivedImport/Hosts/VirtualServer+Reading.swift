@@ -10,8 +10,7 @@ extension VirtualServer {
     } else {
       traffic = [BalancedTraffic(block.arguments, block, &outer)].compactMap(\.self)
     }
-    var reader = BlockReader(.balancer, level: .service)
-    reader.read(block.body) { reader, statement in
+    outer.read(block, as: .service) { reader, statement in
       switch statement.name {
       case "lb_algo", "lvs_sched": scheduler = Self.scheduler(statement, &reader)
       case "lb_kind", "lvs_method": forwarding = Self.forwarding(statement, &reader) ?? forwarding
@@ -36,7 +35,6 @@ extension VirtualServer {
       default: rhythm.read(statement, &reader)
       }
     }
-    outer.add(reader.findings)
   }
 
   private static let usualPersistence = Duration.seconds(360)
@@ -110,8 +108,7 @@ extension VirtualServer.Member {
     guard let address = outer.address(block.value ?? "", block) else { return nil }
     self.init(place: block.place, address: address)
     port = outer.port(block.arguments.dropFirst().first, block)
-    var reader = BlockReader(.balancer, level: .server)
-    reader.read(block.body) { reader, statement in
+    outer.read(block, as: .server) { reader, statement in
       switch statement.name {
       case "weight": weight = reader.number(statement, in: 0...65_535)
       case "lvs_method": forwarding = VirtualServer.forwarding(statement, &reader)
@@ -127,7 +124,6 @@ extension VirtualServer.Member {
         rhythm.read(statement, &reader)
       }
     }
-    outer.add(reader.findings)
   }
 }
 

@@ -15,6 +15,7 @@ enum Comment {
   static func removed(from line: some Sequence<UInt8>) -> Rest {
     let backslash = UInt8(ascii: "\\")
     var result: [UInt8] = []
+    result.reserveCapacity(line.underestimatedCount)
     var isQuoted: Bool = false
     var isEscaped: Bool = false
     for byte in line {
@@ -33,13 +34,14 @@ enum Comment {
         result.append(byte)
       }
     }
-    return Rest(text: trimmed(result) + (isEscaped ? "\\" : ""), hasOpenQuote: isQuoted)
+    let text: String = trimmed(result[...])
+    return Rest(text: isEscaped ? text + "\\" : text, hasOpenQuote: isQuoted)
   }
 
-  static func trimmed(_ text: String) -> String { trimmed(Array(text.utf8)) }
+  static func trimmed(_ text: String) -> String { trimmed(ArraySlice(text.utf8)) }
 
-  static func trimmed(_ bytes: [UInt8]) -> String {
-    let isText = { (byte: UInt8) in byte != 0x20 && (byte < 0x09 || byte > 0x0d) }
+  static func trimmed(_ bytes: ArraySlice<UInt8>) -> String {
+    let isText = { (byte: UInt8) in !Words.isBlank(byte) }
     guard let first = bytes.firstIndex(where: isText), let last = bytes.lastIndex(where: isText) else { return "" }
     return String(decoding: bytes[first...last], as: UTF8.self)
   }

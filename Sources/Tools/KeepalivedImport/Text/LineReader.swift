@@ -44,7 +44,7 @@ struct LineReader {
     guard spend(file.text.utf8.count, top) else { return }
     var named: Set<Unicode.Scalar> = []
     var number: Int = 0
-    for line in file.text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
+    for line in Array(file.text.utf8).split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
       number += 1
       let place = FileLine(file: file.path, line: number)
       let text: String = plain(Comment.removed(from: line), place, &named)

@@ -82,17 +82,21 @@ struct StatementParser {
 
   /// The braces of a line, and what is between them.
   private static func pieces(of line: String) -> [String] {
+    let bytes: [UInt8] = Array(line.utf8)
     var pieces: [String] = []
-    var piece: [UInt8] = []
-    var quotes = Quotes()
-    for byte in line.utf8 {
-      if !quotes.take(byte), byte == UInt8(ascii: "{") || byte == UInt8(ascii: "}") {
-        pieces += [Comment.trimmed(piece), String(Unicode.Scalar(byte))]
-        piece = []
-      } else {
-        piece.append(byte)
-      }
+    func add(_ range: Range<Int>) {
+      let piece: String = Comment.trimmed(bytes[range])
+      if !piece.isEmpty { pieces.append(piece) }
     }
-    return (pieces + [Comment.trimmed(piece)]).filter { !$0.isEmpty }
+    var start: Int = 0
+    var quotes = Quotes()
+    for (index, byte) in bytes.enumerated() {
+      guard !quotes.take(byte), byte == UInt8(ascii: "{") || byte == UInt8(ascii: "}") else { continue }
+      add(start..<index)
+      add(index..<index + 1)
+      start = index + 1
+    }
+    add(start..<bytes.count)
+    return pieces
   }
 }

@@ -5,7 +5,16 @@ import Base
 
 enum Words {
   /// The words of a line. Escapes stay as they are.
-  static func of(_ line: String) -> [String] { split(line, unescapes: false) }
+  static func of(_ line: String) -> [String] {
+    // Most lines are ASCII without quotes or escapes, and bytes are split far faster than characters.
+    let isPlain: Bool = line.utf8.allSatisfy { (byte: UInt8) -> Bool in
+      byte < 0x80 && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "'") && byte != UInt8(ascii: "\\")
+    }
+    guard isPlain else { return split(line, unescapes: false) }
+    return Array(line.utf8).split(whereSeparator: isBlank).map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || (byte >= 0x09 && byte <= 0x0d) }
 
   /// The program and the arguments of a command.
   static func ofCommand(_ text: String) -> [String] { split(text, unescapes: true) }

@@ -91,7 +91,15 @@ struct ImportFiles: ParsableCommand {
 
   /// - Parameter isPrivate: Whether a source is closed to some users, and so may have given the result a password.
   private func finish(_ result: Import, isPrivate: Bool) throws(FirstFilesError) {
-    let findings: [KeepalivedImport.Finding] = result.findings + (result.hasMistakes ? [] : Self.mistakes(in: result))
+    var findings: [KeepalivedImport.Finding] = result.findings
+    var parsed: NodeConfiguration?
+    do throws(ConfigurationErrors) {
+      parsed = try NodeConfiguration.parse(text: result.text, fileName: output, hostName: "", node: result.nodes.first)
+    } catch {
+      // A file that lacks what could not be read would only add errors that follow from it.
+      let refusals: [Diagnostic] = result.hasMistakes ? [] : error.diagnostics.filter { $0.severity == .error }
+      findings += refusals.map { KeepalivedImport.Finding(.mistake, at: nil, $0.message, advice: $0.suggestion) }
+    }
     let report = ImportReport(findings, isVerbose: verbose)
     let mistakes: Int = findings.count { $0.kind == .mistake }
     Terminal.complain(report.mistakes)
@@ -102,12 +110,6 @@ struct ImportFiles: ParsableCommand {
         exit: Exit.invalidConfiguration
       )
     }
-    let parsed = try? NodeConfiguration.parse(
-      text: result.text,
-      fileName: output,
-      hostName: "",
-      node: result.nodes.first
-    )
     let speed: ImportSpeed? = parsed.map {
       ImportSpeed($0.settings, keepalived: result.keepalivedOutages, isFastWanted: fast)
     }
@@ -132,13 +134,6 @@ struct ImportFiles: ParsableCommand {
       hint: nil,
       exit: Exit.invalidConfiguration
     )
-  }
-
-  /// What `batond` would refuse in the result.
-  private static func mistakes(in result: Import) -> [KeepalivedImport.Finding] {
-    FirstFiles.mistakes(in: result.text, as: "baton.yaml", node: result.nodes.first).map {
-      .init(.mistake, at: nil, $0.message, advice: $0.suggestion)
-    }
   }
 
   private func givenNodes() throws(FirstFilesError) -> [GivenNode] {
