@@ -18,6 +18,7 @@ DEB = $(or $(PACKAGE),.build/baton_*.deb)
 BUILD_PROGRAMS = $(if $(filter-out file,$(origin PROGRAMS)),,programs)
 BUILD_DEB = $(if $(PACKAGE),,deb)
 LAST_RELEASE = $(shell awk '/^[0-9]/ { print $$1; exit }' etc/packaging/previous-release)
+PREVIOUS_PROGRAMS = $(or $(PREVIOUS),$$(Tests/System/Upgrade/build-release $(LAST_RELEASE)))
 
 SIMULATE = .build-simulate/release/simulate
 # One thread in virtual time, which the tests run with all checks: a fifth faster without that for exclusive access.
@@ -312,6 +313,11 @@ test-upgrade: $(BUILD_PROGRAMS) needs-test
 
 ### Measure
 
+## Times each command, the page and the API at two sizes, beside keepalived and the last release. Takes ten minutes.
+# SEED=N repeats the inputs of an earlier run, CASES is a regular expression, and PREVIOUS is as for measure-sick.
+benchmark: $(BUILD_PROGRAMS) needs-benchmark
+	previous=$(PREVIOUS_PROGRAMS) && Tests/System/Benchmark/run $(PROGRAMS) "$(CASES)" --previous "$$previous" $(SEED:%=--seed %)
+
 ## Measures virtual services beside keepalived's in a virtual machine. Takes half an hour.
 measure-balancing: $(BUILD_DEB) needs-kernel
 	KERNEL_LAB_SECONDS=3600 Tests/System/Kernel/run $(SUITE) $(DEB) "$(CASES)" balancing
@@ -333,5 +339,4 @@ measure-setups: $(BUILD_PROGRAMS) needs-setups
 ## Measures sick and crowded hosts, beside keepalived and the last release.
 # PREVIOUS=DIRECTORY has the programs of that release, if they are built already.
 measure-sick: $(BUILD_PROGRAMS) needs-sick
-	previous=$(or $(PREVIOUS),$$(Tests/System/Upgrade/build-release $(LAST_RELEASE))) && \
-	  Tests/System/Sick/run $(PROGRAMS) "$(CASES)" --previous "$$previous"
+	previous=$(PREVIOUS_PROGRAMS) && Tests/System/Sick/run $(PROGRAMS) "$(CASES)" --previous "$$previous"

@@ -41,19 +41,19 @@ def delete(namespace: str) -> None:
         ip(None, f"netns delete {namespace}")
 
 
-def add_switch(namespace: str | None, address: str | None = None) -> None:
-    """Makes the bridge `switch`. With an address, its namespace is a host on the /24 as well."""
+def add_switch(namespace: str | None, address: str | None = None, prefix: int = 24) -> None:
+    """Makes the bridge `switch`. With an address, its namespace is a host on the subnet as well."""
     # Without a MAC address of its own, a bridge changes it as ports come and go.
     ip(namespace, "link add switch address 02:00:00:00:00:01 up type bridge")
     if address:
-        ip(namespace, f"address add {address}/24 dev switch")
+        ip(namespace, f"address add {address}/{prefix} dev switch")
 
 
-def plug(switch: str | None, port: str, namespace: str, address: str, mac: str | None = None) -> None:
-    """Connects a port of the switch to a new eth0 in the namespace, which is up and has the address in a /24."""
+def plug(switch: str | None, port: str, namespace: str, address: str, mac: str | None = None, prefix: int = 24) -> None:
+    """Connects a port of the switch to a new eth0 in the namespace, which is up and has the address."""
     peer = f"name eth0 address {mac}" if mac else "name eth0"
     ip(switch, f"link add {port} up master switch type veth peer {peer} netns {namespace}")
-    ip(namespace, f"address add {address}/24 dev eth0", "link set eth0 up")
+    ip(namespace, f"address add {address}/{prefix} dev eth0", "link set eth0 up")
 
 
 def path(namespace: str) -> str:
