@@ -38,7 +38,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "With connections and load: how long each processor time is measured.")
   var window = Span(duration: .seconds(10))
 
-  @Option(help: "With drain and moves: how many handovers.")
+  @Option(help: "With drain: how many handovers.")
   var moves: Int = 100
 
   @Option(help: "With memory: how many operations each round has.")
@@ -77,7 +77,7 @@ struct MeasureCommand: ParsableCommand {
   @Option(help: "With flood: how long each kind lasts.")
   var flood = Span(duration: .seconds(10))
 
-  @Option(help: "With scale and files: how many groups; may be repeated.")
+  @Option(help: "With scale: how many groups; may be repeated.")
   var groups: [Int] = []
 
   @Flag(name: .customLong("witness"), help: "With scale: have a witness, and groups that need a majority.")
@@ -148,23 +148,13 @@ struct MeasureCommand: ParsableCommand {
     case .probes: try manyProbes(site, narrate)
     case .flood: try floods(site, narrate)
     case .scale: try scale(site, narrate)
-    case .web: try web(site, narrate)
     case .quorum: try quorum(site, narrate)
     case .witness: try witness(site, narrate)
     case .vrrp: try vrrp(site, narrate)
-    case .files: try files(site, narrate)
     case .connections: try resets(site, narrate)
     case .drain: try drains(site, narrate)
     case .memory: try memory(site, narrate)
     case .load: try traffic(site, narrate)
-    case .moves:
-      try MoveMeasurement(
-        directory: site.programs,
-        baseline: baseline,
-        interval: interval.duration,
-        handovers: moves
-      )
-      .run(workspace: site.workspace, narrate: narrate)
     case .routed: try routed.measure(interval: interval.duration, runs: runs ?? 1, site, narrate)
     case .hiccups: try hiccups.measure(interval: interval.duration, runs: runs, baseline: baseline, site, narrate)
     }
@@ -194,18 +184,6 @@ struct MeasureCommand: ParsableCommand {
     if !groups.isEmpty { measurement.loads = groups.map { ScaleMeasurement.Load(groups: $0) } }
     measurement.hasWitness = hasWitness
     measurement.interval = interval.duration
-    measurement.duration = duration.duration
-    return try measurement.run(workspace: site.workspace, narrate: narrate)
-  }
-
-  private func files(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement = FileMeasurement(directory: site.programs)
-    if !groups.isEmpty { measurement.sizes = groups }
-    return try measurement.run(workspace: site.workspace, narrate: narrate)
-  }
-
-  private func web(_ site: Site, _ narrate: (String) -> Void) throws(DrillError) -> [Finding] {
-    var measurement = WebMeasurement(agent: try Baton(directory: site.programs))
     measurement.duration = duration.duration
     return try measurement.run(workspace: site.workspace, narrate: narrate)
   }

@@ -3,11 +3,10 @@
 import ArgumentParser
 
 enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
-  case renewal, probes, flood, scale, web, quorum, witness, vrrp, files, connections, drain, memory
-  case routed, hiccups, moves, load
+  case renewal, probes, flood, scale, quorum, witness, vrrp, connections, drain, memory, routed, hiccups, load
 
   /// Whether the measurement runs the baseline itself. Any other is repeated with the baseline's programs.
-  var runsBaselineItself: Bool { [.renewal, .connections, .hiccups, .moves, .load].contains(self) }
+  var runsBaselineItself: Bool { [.renewal, .connections, .hiccups, .load].contains(self) }
 
   static let help: String = """
     renewal: another program loads and lists a set of 60,000 addresses on the master, which must keep its lease; then the \
@@ -23,9 +22,6 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
     a handover of all, through a flush of the firewall and a reload, and after the master's host has lost power. --groups \
     measures another number.
 
-    web: how late heartbeats are every 10 ms while Prometheus, a hundred viewers of the page and a flood of bad requests are \
-    served beside them.
-
     quorum: partitions, deaths and planned moves of two hosts with a witness, each --runs times: how long clients have no \
     answer, and whether two hosts ever answer. keepalived goes through the same on two hosts, if it is installed. With \
     --etcd, etcd has the place of the witness. --event selects a case, such as power-off; an unknown name lists them all.
@@ -34,9 +30,6 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
 
     vrrp: two hosts of which one runs Baton and the other one keepalived, or FRR's vrrpd if it is installed, in each --form of \
     VRRP: how long clients have no answer and two hosts answer, beside keepalived on both. --event selects a case.
-
-    files: the processor time of `baton check` and `baton import` for 1000 and 10000 groups, which must grow linearly. \
-    --groups measures other numbers.
 
     connections: how soon 1000 waiting clients are reset after a planned move, and after the takeover that follows a \
     power-off, also behind a filter that drops invalid packets, beside keepalived if it is installed. The same for 10000 \
@@ -62,9 +55,6 @@ enum MeasureSubject: String, ExpressibleByArgument, CaseIterable {
     keepalived. power: --runs power-offs with defaults and when-final, and with start-hook also beside keepalived. crash: --runs \
     crashes of the service with defaults. --hold injects nothing, counts the hiccups that the load of this machine causes, and \
     shows how the timeout adapts to them.
-
-    moves: from the old master's release to the new one's announcement, over --moves handovers and a tenth as many \
-    failbacks, in turns with --baseline. Prints medians with their 95 % confidence intervals.
 
     load: nginx and HAProxy under traffic, with a plain file that has one `http` probe, beside keepalived with a process check \
     and --baseline. --situation selects a row or one of these families. full: moves, broken and hung connections while the \

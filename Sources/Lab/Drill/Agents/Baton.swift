@@ -11,8 +11,6 @@ package struct Baton: FailoverAgent {
   private let program: String
   /// The command line, `baton`.
   package let tool: String
-  /// The status over HTTP, `baton-web`.
-  let webProgram: String
   /// Whether each host has a program file of its own, as hosts have; see `install`.
   private let isInstalled: Bool
 
@@ -34,7 +32,6 @@ package struct Baton: FailoverAgent {
   package init(directory: String, isInstalled: Bool = false) throws(DrillError) {
     program = directory + "/batond"
     tool = directory + "/baton"
-    webProgram = directory + "/baton-web"
     self.isInstalled = isInstalled
     guard access(program, X_OK) == 0 else { throw .system("find", program) }
   }

@@ -93,7 +93,7 @@ package enum Scenario: String, CaseIterable, Sendable {
       median: max(interval.scaled(by: 1.5), interval + .milliseconds(15)),
       worst: max(interval.scaled(by: 2.1), interval + .milliseconds(25))
     )
-    // The client counts whole milliseconds, and reads the same move as 3 or 4. `measure moves` notices smaller changes.
+    // The client counts whole milliseconds, and reads the same move as 3 or 4. `make benchmark` shows smaller changes.
     let planned = Budget(median: .milliseconds(virtualMAC ? 6 : 4))
     // The lease has run out by the time of detection: nobody else answers then.
     let unreleased = Budget(worst: Timing(interval: interval).detectionTime() + .milliseconds(20))
