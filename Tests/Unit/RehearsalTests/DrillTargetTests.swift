@@ -100,6 +100,15 @@ struct DrillTargetTests {
     #expect(report.lines.contains { $0.contains("only pings were measured for 192.0.2.30.") } == !secondHasPort)
   }
 
+  @Test func twoGroupsArePlannedInTheTimeOfOne() throws {
+    let (one, two) = (try FakeSite(), try FakeSite(db: ""))
+    for site in [one, two] {
+      site.options.isDryRun = true
+      _ = try site.run()
+    }
+    #expect(one.now > .zero && two.now == one.now)
+  }
+
   @Test func groupsShareTheLimitInAFault() throws {
     let site = try FakeSite(db: "", probe: "exec: [/bin/true]")
     (site.listening, site.options.faults) = (ss((8000..<8031).map { ("*:\($0)", "shop") }), [.stop])

@@ -12,6 +12,19 @@ struct TargetSurvey {
   private(set) var gaps: [String] = []
   private let site: DrillSite
   private let planner: DrillPlanner
+  /// The sockets that listen on each host that has been asked; nil if `ss` fails there.
+  private var listings: [String: [ListeningSocket]?] = [:]
+
+  /// Every raw socket gets the replies to all pings, so a larger try could starve an agent on this host.
+  private static let mostInSharedTry: Int = 8
+
+  /// A group on one of its masters.
+  private struct Subject {
+    let group: GroupSettings
+    let master: String
+    let asked: [ClientTarget]
+    var sockets: [ListeningSocket] = []
+  }
 
   private var namedPorts: [UInt16] { planner.options.ports }
 
@@ -19,58 +32,72 @@ struct TargetSurvey {
     (self.site, self.planner) = (site, planner)
     let hint: String = "run the drill where clients are, and name a port that they use with --port"
     defer { site.client.stop() }
-    for group in groups {
-      for master in planner.view.masters(of: group.name) { try survey(group, on: master) }
-      guard targets.contains(where: { $0.group == group.name }) else {
-        throw RolloutError(
-          .failed,
-          "no VIP of \(group.name) answers this host, so nothing can be measured",
-          details: omissions,
-          hint: hint
-        )
-      }
+    let queues: [[Subject]] = groups.map { (group: GroupSettings) -> [Subject] in
+      let asked: [ClientTarget] = ClientTarget.all(of: group, ports: planner.options.ports)
+      return planner.view.masters(of: group.name).map { Subject(group: group, master: $0, asked: asked) }
+    }
+    // Each try takes a second, so the groups share them. The further masters of an anycast group follow in turn.
+    for turn in 0..<(queues.map(\.count).max() ?? 0) { try survey(queues.compactMap { $0.dropFirst(turn).first }) }
+    let kept: [String: [ClientTarget]] = Dictionary(grouping: targets, by: \.group)
+    targets = groups.flatMap { kept[$0.name] ?? [] }
+    for group in groups where kept[group.name] == nil {
+      throw RolloutError(
+        .failed,
+        "no VIP of \(group.name) answers this host, so nothing can be measured",
+        details: omissions,
+        hint: hint
+      )
     }
     for port in namedPorts where !targets.contains(where: { $0.port == port }) {
       throw RolloutError(.failed, "no VIP answers this host on port \(port)", hint: hint)
     }
   }
 
-  private mutating func survey(_ group: GroupSettings, on master: String) throws(RolloutError) {
-    let asked: [ClientTarget] = ClientTarget.all(of: group, ports: namedPorts)
-    guard namedPorts.isEmpty else { return keepAnswering(asked, of: group) }
-    let listed: [ListeningSocket]? = try site.host(master).listeningSockets()
-    if listed == nil { omissions.append("the ports that listen on \(master): `ss` fails there; install iproute2") }
-    let sockets: [ListeningSocket] = listed ?? []
-    let probed: [ClientTarget] = harmless(asked, among: sockets)
-    keepAnswering(probed, of: group)
+  /// Surveys different groups.
+  private mutating func survey(_ subjects: [Subject]) throws(RolloutError) {
+    guard namedPorts.isEmpty else { return keepAnswering(subjects.map(\.asked)) }
+    var subjects: [Subject] = subjects
+    for index in subjects.indices {
+      let master: String = subjects[index].master
+      let listed: [ListeningSocket]? = try sockets(on: master)
+      let omission: String = "the ports that listen on \(master): `ss` fails there; install iproute2"
+      if listed == nil, !omissions.contains(omission) { omissions.append(omission) }
+      subjects[index].sockets = listed ?? []
+    }
+    let probed: [[ClientTarget]] = harmless(subjects.map(\.asked), of: subjects)
+    keepAnswering(probed)
     // A probe's port may be closed to clients, and then says as little as a probe without one.
     let covered = Set<IPAddress>(targets.filter { $0.port != nil }.map(\.address))
-    let found: [ClientTarget] = discover(for: group, among: sockets, on: master, besides: asked, covered: covered)
-    keepAnswering(found, of: group)
-    let wildcards: [ClientTarget] = found.filter { (target: ClientTarget) in
-      !ClientTarget.listening(for: group, among: sockets.filter { $0.address == target.address }, on: master)
-        .contains { $0.port == target.port && $0.address == target.address }
+    let discovered: [[ClientTarget]] = subjects.map { discover(for: $0, covered: covered) }
+    let found: [[ClientTarget]] = harmless(discovered, of: subjects)
+    keepAnswering(found)
+    for (subject, own) in zip(subjects, found) {
+      let wildcards: [ClientTarget] = own.filter { (target: ClientTarget) in
+        let bound: [ListeningSocket] = subject.sockets.filter { $0.address == target.address }
+        return !ClientTarget.listening(for: subject.group, among: bound, on: subject.master)
+          .contains { $0.port == target.port && $0.address == target.address }
+      }
+      try dropUnshared(wildcards, of: subject.group, on: subject.master)
     }
-    try dropUnshared(wildcards, of: group, on: master)
   }
 
-  /// The other harmless ports of the VIPs that have none yet. Those of the covered VIPs are only listed.
-  private mutating func discover(
-    for group: GroupSettings,
-    among sockets: [ListeningSocket],
-    on master: String,
-    besides asked: [ClientTarget],
-    covered: Set<IPAddress>
-  ) -> [ClientTarget] {
-    let others: [ClientTarget] = ClientTarget.listening(for: group, among: sockets, on: master).filter { target in
-      !asked.contains { $0.port == target.port }
-    }
+  private mutating func sockets(on node: String) throws(RolloutError) -> [ListeningSocket]? {
+    if let known = listings[node] { return known }
+    let listed: [ListeningSocket]? = try site.host(node).listeningSockets()
+    listings.updateValue(listed, forKey: node)
+    return listed
+  }
+
+  /// The other ports of the VIPs that have none yet. Those of the covered VIPs are only listed.
+  private mutating func discover(for subject: Subject, covered: Set<IPAddress>) -> [ClientTarget] {
+    let others: [ClientTarget] = ClientTarget.listening(for: subject.group, among: subject.sockets, on: subject.master)
+      .filter { target in !subject.asked.contains { $0.port == target.port } }
     for target in others where covered.contains(target.address) {
-      let programs: [String] = sockets.filter { $0.port == target.port }.flatMap(\.programs).uniqued()
+      let programs: [String] = subject.sockets.filter { $0.port == target.port }.flatMap(\.programs).uniqued()
       let hazard: PortHazard? = target.port.flatMap { PortHazard(port: $0, programs: programs) }
       omissions.append("\(target): \(hazard?.rawValue ?? "no probe names it; if clients use it, name it with --port")")
     }
-    return harmless(others.filter { !covered.contains($0.address) }, among: sockets)
+    return others.filter { !covered.contains($0.address) }
   }
 
   /// A wildcard listener that no standby has probably belongs to the host and not to the group, unless a hook could start
@@ -82,8 +109,8 @@ struct TargetSurvey {
     guard !wildcards.isEmpty, !startsServices else { return }
     var shared: Set<UInt16> = []
     for standby in planner.view[master, group.name]?.standbys ?? [] {
-      guard let sockets = try site.host(standby).listeningSockets() else { return }
-      shared.formUnion(sockets.map(\.port))
+      guard let listed = try sockets(on: standby) else { return }
+      shared.formUnion(listed.map(\.port))
     }
     let ports: [UInt16] = targets.filter { $0.group == group.name }.compactMap(\.port)
     guard ports.contains(where: shared.contains) else { return }
@@ -93,45 +120,59 @@ struct TargetSurvey {
     }
   }
 
-  private mutating func harmless(_ candidates: [ClientTarget], among sockets: [ListeningSocket]) -> [ClientTarget] {
-    var hazards: [UInt16: PortHazard] = [:]
-    var unknown: [UInt16: ClientTarget] = [:]
-    for port in candidates.compactMap(\.port).uniqued() {
-      let own: [ClientTarget] = candidates.filter { $0.port == port }
-      let serving: [ListeningSocket] = sockets.filter {
-        $0.port == port && own.map(\.address).contains(where: $0.serves)
-      }
-      hazards[port] = PortHazard(port: port, programs: serving.flatMap(\.programs).uniqued())
-      if hazards[port] == nil { unknown[port] = own.first }
-    }
-    for (target, greeting) in site.client.greetings(of: Array(unknown.values)) {
-      if let port = target.port { hazards[port] = PortHazard(greeting: greeting) }
-    }
-    var kept: [ClientTarget] = []
-    for target in candidates {
-      if let hazard = target.port.flatMap({ hazards[$0] }) {
-        omissions.append("\(target): \(hazard.rawValue)")
-      } else {
-        kept.append(target)
+  /// Takes and returns one list of targets for each subject.
+  private mutating func harmless(_ candidates: [[ClientTarget]], of subjects: [Subject]) -> [[ClientTarget]] {
+    // The hazards of each group's ports.
+    var hazards: [String: [UInt16: PortHazard]] = [:]
+    var unknown: [ClientTarget] = []
+    for (subject, all) in zip(subjects, candidates) {
+      for port in all.compactMap(\.port).uniqued() {
+        let own: [ClientTarget] = all.filter { $0.port == port }
+        let serving: [ListeningSocket] = subject.sockets.filter {
+          $0.port == port && own.map(\.address).contains(where: $0.serves)
+        }
+        let hazard: PortHazard? = PortHazard(port: port, programs: serving.flatMap(\.programs).uniqued())
+        hazards[subject.group.name, default: [:]][port] = hazard
+        if hazard == nil { unknown += own.prefix(1) }
       }
     }
-    return kept
+    for start in stride(from: 0, to: unknown.count, by: ClientTarget.mostAtOnce) {
+      for (target, greeting) in site.client.greetings(of: Array(unknown[start...].prefix(ClientTarget.mostAtOnce))) {
+        if let port = target.port { hazards[target.group]?[port] = PortHazard(greeting: greeting) }
+      }
+    }
+    func hazard(of target: ClientTarget) -> PortHazard? { target.port.flatMap { hazards[target.group]?[$0] } }
+    for target in candidates.joined() {
+      if let found = hazard(of: target) { omissions.append("\(target): \(found.rawValue)") }
+    }
+    return candidates.map { (all: [ClientTarget]) in all.filter { hazard(of: $0) == nil } }
   }
 
-  private mutating func keepAnswering(_ candidates: [ClientTarget], of group: GroupSettings) {
-    var rest: ArraySlice<ClientTarget> = candidates[...]
-    while !rest.isEmpty {
-      let room: Int = ClientTarget.mostAtOnce - targets.count { $0.group == group.name }
-      guard room > 0 else {
-        let names: String = abridged(rest.map(\.description), to: 3)
-        return gaps.append("\(names): the limit is \(ClientTarget.mostAtOnce) targets; choose with --port")
+  /// Each list has the candidates of one group.
+  private mutating func keepAnswering(_ candidates: [[ClientTarget]]) {
+    var rests: [ArraySlice<ClientTarget>] = candidates.map { $0[...] }
+    while true {
+      var tried: [ClientTarget] = []
+      for index in rests.indices {
+        guard let group = rests[index].first?.group else { continue }
+        let room: Int = ClientTarget.mostAtOnce - targets.count { $0.group == group }
+        guard room > 0 else {
+          let names: String = abridged(rests[index].map(\.description), to: 3)
+          gaps.append("\(names): the limit is \(ClientTarget.mostAtOnce) targets; choose with --port")
+          rests[index] = []
+          continue
+        }
+        let count: Int = min(room, rests[index].count)
+        guard tried.isEmpty || tried.count + count <= Self.mostInSharedTry else { break }
+        tried += rests[index].prefix(count)
+        rests[index] = rests[index].dropFirst(count)
       }
-      site.client.start(Array(rest.prefix(room)))
+      guard !tried.isEmpty else { return }
+      site.client.start(tried)
       site.console.sleep(.seconds(1))
       let readings: [Reading] = site.client.readings
       targets += readings.filter(\.isReliable).map(\.target)
       omissions += readings.filter { !$0.isReliable }.map { "\($0.target): it does not answer this host reliably" }
-      rest = rest.dropFirst(room)
     }
   }
 }
