@@ -41,9 +41,10 @@ struct Diagnose: ParsableCommand {
     client.hidesOutput = bundle != nil
     var status: StatusReport?
     do throws(ControlError) {
-      // The plain status comes first, since it gives up sooner on a daemon that hangs.
-      let plain: StatusReport = try client.status()
-      let report: StatusReport = try client.checkVIPs(pings: true) ?? plain
+      // A sign of life comes first, since that request gives up sooner on a daemon that hangs.
+      try client.follow(.liveness) { _ in false }
+      let checked: StatusReport? = try client.checkVIPs(pings: true)
+      let report: StatusReport = if let checked { checked } else { try client.status() }
       diagnosis.take(report, outage: client.outage(of: report.groups, at: report.time))
       status = report
       if let refused = RefusedHeartbeats(since: report) {
