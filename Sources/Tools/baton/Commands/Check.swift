@@ -9,6 +9,7 @@ import System
 
 struct Check: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "check",
     abstract: "Validate a configuration file and summarize its effect.",
     discussion: """
       Errors are reported with line and column, and the exit status is 5. For a valid file, prints the detection and \

@@ -10,6 +10,7 @@ import System
 /// `baton diagnose [--compare FILE] [--bundle FILE]`
 struct Diagnose: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "diagnose",
     abstract: "Check for common problems, and predict what happens if a master fails now.",
     discussion: """
       Queries the daemon, checks the configuration against this host, has the standbys ask for the VIPs, and tests the \

@@ -6,6 +6,7 @@ import Control
 /// `baton events [--since 2h] [--group GROUP] [--follow] [--json]`
 struct Events: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "events",
     abstract: "Show events, oldest first.",
     discussion: """
       Without --since, shows the latest events since batond started. With a time, also reads the journal on disk. \

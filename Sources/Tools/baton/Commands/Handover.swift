@@ -6,6 +6,7 @@ import Control
 /// `baton handover GROUP [--to NODE] [--wait] [--force]`
 struct Handover: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "handover",
     abstract: "Move a group to another node.",
     discussion: """
       Asks the group's master to hand over to NODE, and waits for the result. Without --to, the group moves to this \

@@ -5,6 +5,7 @@ import Control
 
 struct IsMaster: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "is-master",
     abstract: "Test whether this node is a group's master.",
     discussion: """
       Exits with 0 if it is, 1 if it is not, and another status if the state is unknown. Prints only errors. In an \

@@ -6,6 +6,7 @@ import Glibc
 
 struct Keygen: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "keygen",
     abstract: "Generate a key file, readable only by its owner.",
     discussion: """
       Copy it to every node. An existing file is never overwritten, because losing the key would split a running \

@@ -6,6 +6,7 @@ import Control
 /// `baton maintenance on|off [--for 30m] [--wait]`
 struct Maintenance: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "maintenance",
     abstract: "Move all groups off this node and keep it from becoming master.",
     discussion: """
       Maintenance survives a restart of batond. Groups that no other node can take over stay here, and are listed. \

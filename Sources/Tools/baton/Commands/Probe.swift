@@ -5,6 +5,7 @@ import Control
 
 struct Probes: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "probes",
     abstract: "List all probes with their recent results.",
     discussion: """
       Each of the last 60 attempts is a bar whose height is its latency relative to the slowest; × marks a failure. \
@@ -34,6 +35,7 @@ struct Probes: ParsableCommand {
 
 struct Probe: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "probe",
     abstract: "Run a probe once, and show the time of each step.",
     discussion: """
       The daemon runs the probe on a separate connection; the result does not affect the probe's state. Exits with 0 \

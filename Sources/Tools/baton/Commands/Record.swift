@@ -5,6 +5,7 @@ import Control
 
 struct Record: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "record",
     abstract: "Dump the flight recorder to a file, for a bug report.",
     discussion: """
       The daemon records the inputs of its decisions for the last few minutes. This command writes them to a file and \

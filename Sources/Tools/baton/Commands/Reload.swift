@@ -8,6 +8,7 @@ import System
 
 struct Reload: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "reload",
     abstract: "Reload the configuration and the key, and wait for the daemon's verdict.",
     discussion: """
       The daemon applies all of the files or nothing. If it refuses them, the old configuration stays in force, and the \

@@ -7,6 +7,7 @@ import System
 /// `baton report [GROUP] [--since 30d] [--journal FILE]`
 struct Report: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "report",
     abstract: "Show the availability and outages of each group.",
     discussion: """
       The report is computed from this node's journal on disk. To cover the periods when this node was down, add the \

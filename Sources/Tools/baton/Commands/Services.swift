@@ -7,6 +7,7 @@ import Glibc
 /// `baton services [GROUP] [--json] [--watch]`
 struct Services: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "services",
     abstract: "List the virtual services with their servers and connections.",
     discussion: """
       Each node probes the real servers itself; this shows the local results, and the connections through this node.
@@ -49,6 +50,7 @@ struct Services: ParsableCommand {
 /// `baton drain [GROUP/]SERVICE SERVER [--for 10m] [--wait]`, or with `--end`
 struct Drain: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "drain",
     abstract: "Stop sending new connections to a real server, and let the open ones finish.",
     discussion: """
       The drain lasts until --end or the time given with --for, on all nodes of the group, and survives restarts \

@@ -6,6 +6,7 @@ import Control
 /// `baton status [GROUP] [--json] [--watch] [--verbose]`
 struct Status: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "status",
     abstract: "Show the cluster as seen from this node.",
     discussion: """
       Lists the nodes and heartbeat paths, each group with its master and standbys, and the local probes. Lease, \

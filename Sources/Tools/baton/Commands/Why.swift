@@ -6,6 +6,7 @@ import Control
 /// `baton why GROUP [--at TIME]`
 struct Why: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "why",
     abstract: "Explain why a group is in its current state.",
     discussion: """
       Prints the last move and the events that led to it. While the group has no master, prints the obstacle, the way \

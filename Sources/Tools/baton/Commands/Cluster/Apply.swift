@@ -9,6 +9,7 @@ import System
 
 struct Apply: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "apply",
     abstract: "Bring a configuration into force on all nodes, over ssh.",
     discussion: """
       Shows the difference and what will move, checks the file on every host, and then changes one host at a time, \
@@ -38,6 +39,7 @@ struct Apply: ParsableCommand {
 
 struct RotateKey: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "rotate-key",
     abstract: "Replace the cluster's key on all nodes, over ssh.",
     discussion: """
       Generates a key, and has all nodes accept it, then sign with it, and then forget the old one. No heartbeat is \

@@ -10,6 +10,7 @@ struct AnnounceStop: ParsableCommand {
   }
 
   static let configuration = CommandConfiguration(
+    commandName: "announce-stop",
     abstract: "Name the groups that a stop or restart takes down, and say if it may wait for a drain.",
     shouldDisplay: false
   )

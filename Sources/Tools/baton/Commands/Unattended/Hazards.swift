@@ -6,6 +6,7 @@ import System
 
 struct Hazards: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "hazards",
     abstract: "Print the harm that a configuration would do on this host, as lines of JSON.",
     shouldDisplay: false
   )

@@ -8,6 +8,7 @@ import Control
 
 struct SafeToStop: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "safe-to-stop",
     abstract: "Exit with 0 if stopping the daemon takes no VIP down, or if it does not run.",
     shouldDisplay: false
   )
