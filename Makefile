@@ -226,10 +226,10 @@ test-systemd: $(if $(PACKAGE),,$(BUILD_PROGRAMS)) needs-systemd
 test-tutorial: $(BUILD_DEB) needs-systemd
 	Tests/System/Tutorial/run $(SUITE) $(DEB)
 
-## Follows Operating.md and Drill.md like the tutorial, each on hosts of its own.
+## Follows the guides to daily work like the tutorial, each on hosts of its own.
 test-guides: $(BUILD_DEB) needs-systemd
-	Tests/System/Tutorial/run $(SUITE) $(DEB) Docs/Guide/Operating.md
-	Tests/System/Tutorial/run $(SUITE) $(DEB) Docs/Guide/Drill.md
+	for page in Operating Changes Tuning Upgrading Drill; do \
+	  Tests/System/Tutorial/run $(SUITE) $(DEB) Docs/Guide/$$page.md || exit 1; done
 
 ## Tries `baton apply` and `baton rotate-key` on three hosts with sshd, and counts lost requests.
 test-apply: $(BUILD_DEB) needs-systemd

@@ -1,5 +1,5 @@
 // What nodes tell each other of their connections. Between two incarnations there is one stream of numbered updates in
-// each direction. An update is applied once and in order, so a recording is worthless. Docs/Reference/WireFormat.md has
+// each direction. An update is applied once and in order, so a recording is worthless. Docs/Design/WireFormat.md has
 // the bytes.
 
 import Base

@@ -1,4 +1,4 @@
-// Heartbeats as bytes: a header, blocks, and a MAC. Docs/Reference/WireFormat.md has the layout; this target is its
+// Heartbeats as bytes: a header, blocks, and a MAC. Docs/Design/WireFormat.md has the layout; this target is its
 // only implementation.
 //
 // Before the MAC holds, a datagram can only be refused: by its length, by the fields of its header that have fixed

@@ -1,5 +1,5 @@
 // Which key signs. A rotation that has missed a host must not cut that host off: both sides would become master. So a
-// node signs with the first key of its file that its peers have. Docs/Reference/WireFormat.md has the rules.
+// node signs with the first key of its file that its peers have. Docs/Design/WireFormat.md has the rules.
 
 import Base
 import Heartbeats

@@ -1,5 +1,5 @@
 // Connection lists as bytes: a header in clear text, and an encrypted message. They share the heartbeats' port, so that
-// no firewall needs another rule. Docs/Reference/WireFormat.md has the layout.
+// no firewall needs another rule. Docs/Design/WireFormat.md has the layout.
 
 import Base
 import Connections

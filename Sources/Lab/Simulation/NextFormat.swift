@@ -1,5 +1,5 @@
 // A cluster in the middle of an upgrade: what a node of a later version would say. The version that is here writes the
-// heartbeat, and a later one has more to say in every place where Docs/Reference/WireFormat.md lets it: unknown blocks
+// heartbeat, and a later one has more to say in every place where Docs/Design/WireFormat.md lets it: unknown blocks
 // between all others, more behind the value of each, and a flag without a meaning. The real codec must decode it as if
 // the additions were absent.
 

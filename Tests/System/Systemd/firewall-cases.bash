@@ -1,4 +1,4 @@
-# Debian's firewalld and ufw, with the rules of Docs/Guide/Operating.md. Each case begins with an election behind the firewall.
+# Debian's firewalld and ufw, with the rules of Docs/Guide/Hosts.md. Each case begins with an election behind the firewall.
 
 # try_firewalls SUITE PROGRAMS: replaces the hosts by a pair that has both firewalls, if one of these cases is to run.
 try_firewalls() {
@@ -63,7 +63,7 @@ firewall_commands() {
 }
 
 # manual_rules COMMENT: the manual's commands below that comment.
-manual_rules() { sed -n "/^# $1\$/,/^\(\`\`\`\)\?\$/{/^[a-z]/p}" Docs/Guide/Operating.md | grep . || echo "echo 'the manual has no rules for $1'; false"; }
+manual_rules() { sed -n "/^# $1\$/,/^\(\`\`\`\)\?\$/{/^[a-z]/p}" Docs/Guide/Hosts.md | grep . || echo "echo 'the manual has no rules for $1'; false"; }
 
 # The firewall has port 80 open and port 81 closed, and forwards nothing.
 names_closed_port() {

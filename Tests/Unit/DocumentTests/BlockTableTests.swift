@@ -1,4 +1,4 @@
-// The blocks of heartbeats, as Docs/Reference/WireFormat.md lists them.
+// The blocks of heartbeats, as Docs/Design/WireFormat.md lists them.
 
 import Heartbeats
 import Testing

@@ -1,4 +1,4 @@
-// The numbers in heartbeats and what they mean, as Docs/Reference/WireFormat.md lists them.
+// The numbers in heartbeats and what they mean, as Docs/Design/WireFormat.md lists them.
 
 import Health
 import Testing

@@ -42,7 +42,7 @@ import Testing
 /// The bytes of the worked example in the document, which stand left of the bars.
 private func documentedExample() throws -> String {
   let document = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(path: "../../../Docs/Reference/WireFormat.md")
+    .appending(path: "../../../Docs/Design/WireFormat.md")
   let lines = try String(contentsOf: document, encoding: .utf8).split(separator: "\n")
   let example = lines.drop { $0 != "<!-- example: heartbeat -->" }.dropFirst().prefix { $0.hasPrefix("    ") }
   return example.compactMap { $0.split(separator: "│").first?.filter(\.isHexDigit) }.joined()

@@ -1,4 +1,4 @@
-/// The types of blocks; Docs/Reference/WireFormat.md lists them. A number is never used again for something else.
+/// The types of blocks; Docs/Design/WireFormat.md lists them. A number is never used again for something else.
 package enum BlockType: UInt8, CaseIterable, Sendable {
   /// The sender's report on one group. A heartbeat has one for each group that it covers. All other blocks except
   /// `arbiter` and `host` are nested in one.

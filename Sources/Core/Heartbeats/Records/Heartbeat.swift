@@ -1,5 +1,5 @@
 // The message that nodes exchange. A regular heartbeat goes to one peer over one path and carries the sender's whole
-// state, so losing one costs only time: the next repeats everything. Docs/Reference/WireFormat.md has the bytes.
+// state, so losing one costs only time: the next repeats everything. Docs/Design/WireFormat.md has the bytes.
 
 import Base
 

@@ -12,7 +12,7 @@ package struct OutageNotice: Hashable, Codable, Sendable {
   /// outage goes on.
   package let age: Int64
   package let length: Int64?
-  /// The code for the outage's origin, as listed in Docs/Reference/WireFormat.md.
+  /// The code for the outage's origin, as listed in Docs/Design/WireFormat.md.
   package let origin: UInt8
   package let isPlanned: Bool
   /// The cause as printable ASCII, of at most `longestCause` bytes.

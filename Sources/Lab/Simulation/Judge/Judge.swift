@@ -1,5 +1,5 @@
 // Judges a history from outside: from the inflicted faults, the operator's commands and what clients see. What an agent
-// says of itself excuses nothing. Docs/Design/Testing.md, "The sweep", states the properties.
+// says of itself excuses nothing. Tests/README.md, "The sweep", states the properties.
 
 import Base
 import Election
