@@ -1,6 +1,6 @@
 // A failback and the return after a hiccup gain nothing that is worth a connection, so they drain without being told.
 // But two hosts serve during a drain, which would give a database two writers. The default therefore covers only the
-// web's ports, in a group that has no sign of state. Docs/Design/Election.md#the-default-drain
+// web's ports, in a group that has no sign of state. Docs/Design/Election.md#drain
 
 import Health
 

@@ -26,7 +26,7 @@ extension Group {
     if settings.runHooks == .whenFinal { notifyOutdatedHook(&pass) }
   }
 
-  /// Returns `.pending` while the present state may be part of a hiccup. Docs/Design/Election.md#hooks-that-wait
+  /// Returns `.pending` while the present state may be part of a hiccup. Docs/Design/Election.md#ride-through
   private mutating func waitForFinalMove(_ pass: inout Pass) -> Wait {
     guard settings.runHooks == .whenFinal else { return .over }
     if isMaster { return ownership.isProvisional ? .pending : .over }

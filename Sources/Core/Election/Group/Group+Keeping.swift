@@ -11,7 +11,7 @@ extension Group {
   package var excusedProbes: [String] { probes.excused }
 
   /// Whether only its host's troubles bar this node, so that it serves if no other can.
-  /// Docs/Design/Election.md#a-hosts-trouble
+  /// Docs/Design/Election.md#all-nodes-unhealthy
   func isLastResort(_ context: Context) -> Bool {
     guard probes.hasOnlyTroubles else { return false }
     let network: [String] = settings.probes.filter(\.checksNetwork).map(\.name).filter(probes.troubles.names.contains)

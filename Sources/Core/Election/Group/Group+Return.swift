@@ -1,6 +1,6 @@
 // An orderly stop only suspends a manual handover. The chosen node asks for the group when it is back, and the master
 // grants that unless it knows better. It is an ordinary handover, so a mistake costs a move, but never a second master.
-// Docs/Design/Election.md#a-restart-of-the-chosen-node
+// Docs/Design/Election.md#a-manual-handover-lasts
 
 import Base
 import Heartbeats

@@ -76,7 +76,7 @@ final class DrainCheck {
   }
 
   /// A known fault: each host drops a failed drainer from its chain by itself, and frames can loop until all have.
-  /// Docs/Design/Election.md#further-moves
+  /// Docs/Design/Election.md#known-faults
   private func isKnownLoop(among hosts: [Int], since: Int64, _ world: World) -> Bool {
     let longest: Duration = Timing(interval: world.intervals.upperBound).gateTime
     let hasFailed: Bool = hosts.contains { world.hosts[$0].agent == nil }
@@ -123,7 +123,7 @@ final class DrainCheck {
 
   func isReset(_ connection: ClientConnection, _ delivery: Delivery, _ world: World) {
     guard isProtected(connection, world) else { return }
-    // A known limit (Docs/Design/Election.md, "Further moves"): three drain beside the master.
+    // A known limit (Docs/Design/Election.md, "Known faults"): three drain beside the master.
     guard world.hosts.count(where: { $0.takesTCP(for: connection.address, at: world.now) }) < 4 else { return }
     let host: SimulatedHost = world.hosts[connection.host]
     if case .reaches(let other) = delivery, host.takesTCP(for: connection.address, at: world.now) {

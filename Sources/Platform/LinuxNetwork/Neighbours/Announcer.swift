@@ -166,6 +166,7 @@ package struct AnnouncementTargets {
   package init(announcer: Announcer, table: AddressTable? = nil) { (self.announcer, self.table) = (announcer, table) }
 
   /// The frame that asks who has an address. A host that has it would not send its answer to that very address.
+  /// Without a link-local source in IPv6, its answer goes to all neighbours, and draws them to that host.
   fileprivate mutating func question(about address: IPAddress, on target: Target) -> [UInt8] {
     let source: IPAddress? = address.family == .v6 ? source(on: target.index) : nil
     return AddressProbeFrame.frame(for: address, at: target.hardwareAddress, from: source == address ? nil : source)

@@ -1,4 +1,4 @@
-// The part that BGP sessions play in the election of a routed group. Docs/Design/Election.md#sessions
+// The part that BGP sessions play in the election of a routed group. Docs/Design/BGP.md#sessions
 //
 // Ranks follow the BGP sessions at once, so that a takeover goes to the best node. Only moves away from a working
 // master are delayed.

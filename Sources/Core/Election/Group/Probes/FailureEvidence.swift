@@ -1,5 +1,6 @@
 // Only clients or a hook can make a service fail because it has the VIP. Without either, two failures in a row are just
-// two failures. Docs/Design/Election.md#a-failure-that-follows-the-vip
+// two failures. Clients show as established TCP connections, so UDP and forwarded traffic are no evidence.
+// Docs/Design/Election.md#a-failure-that-follows-the-vip
 
 import Base
 import Settings

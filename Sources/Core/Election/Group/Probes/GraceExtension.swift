@@ -1,7 +1,8 @@
 // A failure that outlasts a hook's grace changes the group's state, which runs the next hook, which restarts the service
 // again. Each round of that cycle doubles the grace, so it ends however the hooks and nodes are arranged.
 // A service that fails because it has the VIP outlasts any grace, so the doubling ends once the grace has covered the
-// longest outage that the node has seen without an extension.
+// longest outage that the node has seen without an extension. The grace does not jump to that outage, since one long
+// repair would then excuse the next failure for as long.
 // Docs/Design/Election.md#a-hook-that-restarts-the-service
 
 import Base

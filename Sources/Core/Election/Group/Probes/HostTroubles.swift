@@ -1,5 +1,5 @@
 // A full disk or a missing router is a reason to prefer another host, and no reason to leave the VIPs to nobody.
-// Docs/Design/Election.md#a-hosts-trouble
+// Docs/Design/Election.md#all-nodes-unhealthy
 
 import Base
 import Health

@@ -1,5 +1,5 @@
 // By default, a switch with ARP inspection disables a port that sends more than 15 ARP frames in a second. All parts of
-// the agent therefore share one budget. Docs/Design/Election.md#the-arp-budget
+// the agent therefore share one budget. Docs/Design/Election.md#announcements
 
 import Base
 import Settings
