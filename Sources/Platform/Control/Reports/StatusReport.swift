@@ -183,7 +183,7 @@ package struct NodeReport: Codable, Hashable, Sendable {
   @Nullable package var removedAddresses: [String]? = nil
   /// The ids of its first `mostKeys` keys, in the order of its key file; nil when it is not alive.
   @Nullable package var keyIDs: [Int]? = nil
-  /// Those of them that have another secret on the reporting node; nil likewise.
+  /// Those of its `keyIDs` that have another secret on the reporting node; nil when it is not alive.
   @Nullable package var conflictingKeyIDs: [Int]? = nil
   /// The key with which the reporting node signs what it sends there; nil for itself, and for a node that is not alive.
   @Nullable package var signingKeyID: Int? = nil
