@@ -23,14 +23,25 @@ struct Baton: ParsableCommand {
       """,
     version: Version.text(of: "baton", with: Component.ofCommandLine + [.libnl, .libsodium, .libyaml]),
     // Each has a `commandName`. Deriving the names from the types would take two fifths of the time of every start.
-    subcommands: [
-      Init.self, Apply.self, RotateKey.self, DrillCommand.self, Status.self, Probes.self, Probe.self, Services.self,
-      Drain.self,
-      Handover.self, Maintenance.self,
-      Reload.self, Events.self, Why.self,
-      Report.self, Diagnose.self, Record.self, MarkDrill.self, IsMaster.self, PrintMetrics.self, Check.self,
-      Keygen.self,
-      ImportFiles.self, Hazards.self, HandBackCommand.self, SafeToStop.self, AnnounceStop.self,
+    groupedSubcommands: [
+      CommandGroup(
+        name: "Inspection",
+        subcommands: [
+          Status.self, Why.self, Events.self, Report.self, Diagnose.self, Probes.self, Probe.self, Services.self,
+        ]
+      ),
+      CommandGroup(name: "Operation", subcommands: [Handover.self, Maintenance.self, Drain.self, DrillCommand.self]),
+      CommandGroup(
+        name: "Configuration",
+        subcommands: [Init.self, ImportFiles.self, Check.self, Apply.self, Reload.self, Keygen.self, RotateKey.self]
+      ),
+      CommandGroup(
+        name: "Scripting",
+        subcommands: [
+          IsMaster.self, PrintMetrics.self, Record.self, MarkDrill.self, Hazards.self, HandBackCommand.self,
+          SafeToStop.self, AnnounceStop.self,
+        ]
+      ),
     ]
   )
 

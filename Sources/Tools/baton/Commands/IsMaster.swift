@@ -11,7 +11,7 @@ struct IsMaster: ParsableCommand {
       Exits with 0 if it is, 1 if it is not, and another status if the state is unknown. Prints only errors. In an \
       anycast group every serving node is master. With any other, this runs a cron job on one host only:
 
-        baton is-master web && /usr/local/bin/nightly-report
+          baton is-master web && /usr/local/bin/nightly-report
 
       With `run-hooks: when-final`, a node that has taken over counts as master only once the takeover is final.
       """

@@ -10,8 +10,8 @@ struct PrintMetrics: ParsableCommand {
     discussion: """
       The output suits node_exporter's textfile collector. Replace the file atomically:
 
-        cd /var/lib/prometheus/node-exporter
-        baton metrics > baton.new && mv baton.new baton.prom
+          cd /var/lib/prometheus/node-exporter
+          baton metrics > baton.new && mv baton.new baton.prom
 
       If the daemon does not respond, the only metric is baton_up 0, and the exit status is still 0.
       """

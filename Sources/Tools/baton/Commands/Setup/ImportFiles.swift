@@ -16,7 +16,9 @@ struct ImportFiles: ParsableCommand {
     discussion: """
       Pass the files of all hosts at once. They rarely contain the hosts' own addresses, so add those with --node:
 
-        baton import keepalived lb1/keepalived.conf lb2/keepalived.conf --node lb1=192.0.2.11 --node lb2=192.0.2.12
+          baton import keepalived \\
+            lb1/keepalived.conf lb2/keepalived.conf \\
+            --node lb1=192.0.2.11 --node lb2=192.0.2.12
 
       The report lists what needs your attention; with --verbose it accounts for every keyword. Nothing \
       that the files refer to is run or changed, and existing files are never overwritten. Parse errors are reported \

@@ -17,7 +17,8 @@ struct Init: ParsableCommand {
       hosts. Start the service first, so that the probe can be chosen for it and tried. Without a terminal, a missing \
       value is an error. Existing files are never overwritten; an existing key is reused.
 
-        baton init --node alpha=192.0.2.11 --node beta=192.0.2.12 --address 192.0.2.10/24
+          baton init --node alpha=192.0.2.11 \\
+            --node beta=192.0.2.12 --address 192.0.2.10/24
       """
   )
 
