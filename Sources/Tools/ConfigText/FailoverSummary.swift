@@ -20,6 +20,23 @@ package struct FailoverSummary {
 
   package var lines: [String] { sentences(hostFailure) + sentences(serviceFailure) + linkLines }
 
+  /// What the full report says of outcomes that are worse than the times suggest.
+  package var cautions: [String] {
+    var texts: [String] = []
+    if report.lease.margin == nil {
+      texts.append("the gate is off, so a split brain is possible if agent and guardian both fail")
+    }
+    if let advice = TimeoutAdvice(settings) {
+      texts.append(([advice.problem] + advice.remedies).joined(separator: "; "))
+    }
+    let undrained: [GroupSettings] = report.groups.map(\.settings).filter { $0.missedDrain != nil }
+    for cause in undrained.compactMap(\.missedDrain).uniqued() {
+      let names: [String] = undrained.filter { $0.missedDrain == cause }.map(\.name)
+      texts.append("every move of \(abridged(names, to: 4)) resets connections: \(cause)")
+    }
+    return texts.map { "Note: \($0)." }
+  }
+
   /// One line for all groups with the same sentence, which names them unless it is true of every group.
   private func sentences(_ sentence: (ConfigurationReport.Group) -> String) -> [String] {
     let texts: [String] = report.groups.map(sentence)
@@ -96,5 +113,14 @@ package struct FailoverSummary {
     guard time >= .milliseconds(100) else { return time.readable }
     let tenths = Int((time / Duration.milliseconds(100)).rounded(.up))
     return tenths % 10 == 0 ? "\(tenths / 10) s" : "\(tenths / 10).\(tenths % 10) s"
+  }
+}
+
+extension GroupSettings {
+  /// Why a web server's group lacks the drain that it would get by default; nil if it has one or expects none.
+  var missedDrain: String? {
+    guard delivery.drainOrOverlap == nil, !delivery.drainsByDefault, probesWebPort, isResetting else { return nil }
+    // The gate is the last obstacle, so it is named only if nothing else explains why the default is not on.
+    return obstacleToDefaultDrain(isGated: false)
   }
 }

@@ -1,4 +1,4 @@
-// The report as `baton check` prints it: the answer to "what happens when …", one fact a line.
+// The report as `baton check --verbose` prints it: the answer to "what happens when …", one fact a line.
 
 import ConfigFile
 import Base
@@ -167,10 +167,7 @@ extension ConfigurationReport.Group {
         "            two hosts serve meanwhile; `drain: 0s` turns this default off",
       ]
     }
-    // The gate is the last obstacle, so it is named only if nothing else explains why the default is not on.
-    guard settings.probesWebPort, settings.isResetting, let cause = settings.obstacleToDefaultDrain(isGated: false)
-    else { return [] }
-    return ["  drain     none, so every move resets connections: \(cause)"]
+    return settings.missedDrain.map { ["  drain     none, so every move resets connections: \($0)"] } ?? []
   }
 
   private var drainLines: [String] {

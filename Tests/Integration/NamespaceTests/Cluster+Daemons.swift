@@ -122,9 +122,9 @@ extension Cluster where Plan == DaemonPlan {
     )
   }
 
-  /// Runs `baton check` on a host, with the file that was written.
+  /// Runs `baton check --verbose` on a host, with the file that was written.
   func check(on host: Host, _ options: String...) throws -> (status: Int, output: String) {
-    let command = [BatonTests.programs + "/baton", "check", configurationPath(on: host)] + options
+    let command = [BatonTests.programs + "/baton", "check", "--verbose", configurationPath(on: host)] + options
     return try Self.ending(["ip", "netns", "exec", host.namespace] + command)
   }
 

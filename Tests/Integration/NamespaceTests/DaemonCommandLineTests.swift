@@ -240,7 +240,9 @@ extension BatonTests {
         let path = pair.configurationPath(on: pair.alpha)
         try pair.write(plan, on: pair.alpha)
         let right = try Cluster.baton(["check", path])
-        #expect(right.status == 0 && right.output.contains("Group web"), "\(right)")
+        #expect(right.status == 0 && right.output.contains("A failover takes"), "\(right)")
+        #expect(!right.output.contains("Group web"))
+        #expect(try Cluster.baton(["check", "--verbose", path]).output.contains("Group web"))
 
         plan.interval = "soon"
         plan.virtualAddresses = ["10.77.0.100"]

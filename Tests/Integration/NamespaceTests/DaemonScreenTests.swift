@@ -39,12 +39,12 @@ extension BatonTests {
         let terminal = try Terminal(columns: 60, rows: 8)
         defer { terminal.close() }
         let command = [
-          BatonTests.programs + "/baton", "status", "--watch", "--runtime-directory", pair.runtime(of: pair.beta),
+          BatonTests.programs + "/baton", "status", "--watch", "-v", "--runtime-directory", pair.runtime(of: pair.beta),
         ]
         try terminal.type(command.joined(separator: " "), "Enter")
         try pair.wait(for: "the screen to be cut to its size") {
           terminal.lines.last?.hasSuffix("more lines") ?? false
-            && terminal.lines.first?.hasPrefix("lab as seen from beta") ?? false
+            && terminal.lines.first?.hasPrefix("Healthy") ?? false
         }
         #expect(terminal.lines.count == 8)
 

@@ -32,7 +32,7 @@ make_next() {
 on_both() { for host in alpha beta; do lab_on "$host" "$@"; done; }
 
 # alpha is master, and beta could take over.
-is_settled() { lab_on alpha baton status | grep -E "^web +alpha +beta "; }
+is_settled() { lab_on alpha baton status --verbose | grep -E "^web +alpha +beta "; }
 
 # The processes of both agents.
 agents() { on_both pgrep -x batond; }

@@ -97,7 +97,7 @@ is_in_force() {
 }
 
 # alpha is master, and beta could take over.
-is_settled() { lab_on alpha baton status | grep -E "^web +alpha +beta "; }
+is_settled() { lab_on alpha baton status --verbose | grep -E "^web +alpha +beta "; }
 
 # What cases begin with, whatever the one before has left: a cluster with a witness, or without.
 trio() {

@@ -121,7 +121,7 @@ QUERIES: list[Case] = [
     query("diagnose", lambda lab: [lab.standby]),
     Case("diagnose --bundle", bundle),
     query("reload --check"),
-    query("check", names),
+    query("check", lambda _: ["is valid"]),
 ]
 # Moves come last, since the announcements that follow them would count as the cost of a later case.
 CHANGES: list[Case] = [

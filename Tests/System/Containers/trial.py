@@ -87,7 +87,7 @@ def restart(pair: Pair) -> None:
         pair.on(host, f"systemctl start {pair.unit}")
     wait_for("alpha to be master", lambda: pair.holders() == ["alpha"])
     if pair.unit == "batond":
-        wait_for("a healthy pair", lambda: "\nHealthy" in pair.on("alpha", "baton status", check=False), pause=1)
+        wait_for("a healthy pair", lambda: "Healthy: " in pair.on("alpha", "baton status", check=False), pause=1)
 
 
 def strike(pair: Pair, event: Event) -> None:

@@ -64,9 +64,9 @@ def holders() -> list[str]:
 
 
 def headline(host: str) -> str:
-    """The JSON has no headline. In the text it follows the cluster's name."""
+    """The JSON has no headline. It is the first line of the text."""
     lines = on(host, "env COLUMNS=500 baton status", check=False).splitlines()
-    return lines[1] if len(lines) > 1 else ""
+    return lines[0] if lines else ""
 
 
 def wait_until(what: str, holds: Callable[[], bool], seconds: float = 30) -> None:
@@ -85,7 +85,7 @@ def wait_until_healthy() -> None:
 
 def printed_seconds(before: str, after: str = "") -> float:
     """The time that `baton check` prints between two regular expressions."""
-    found = re.search(rf"{before} ([\d.]+) (m?s){after}", " ".join(on("beta", "baton check").split()))
+    found = re.search(rf"{before} ([\d.]+) (m?s){after}", " ".join(on("beta", "baton check --verbose").split()))
     if not found:
         raise StepError(f"`baton check` prints no time between /{before}/ and /{after}/")
     return float(found[1]) / (1000 if found[2] == "ms" else 1)

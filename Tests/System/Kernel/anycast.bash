@@ -146,7 +146,7 @@ anycast_keeps_connections() {
 
 anycast_without_sloppy_tcp() {
   start_balancers 0
-  ip netns exec alpha "$programs/baton" check "$work/alpha/baton.yaml" >"$work/check" 2>&1
+  ip netns exec alpha "$programs/baton" check --verbose "$work/alpha/baton.yaml" >"$work/check" 2>&1
   grep sloppy_tcp "$work/check"
   kept "maintenance" 3 on_balancer beta maintenance on
   some_lost 81 82 83

@@ -31,7 +31,7 @@ import Testing
     var diagnosis = Diagnosis()
     diagnosis.take(status, outage: headline.outage)
     for text in [
-      String(statusText(status, headline: headline, on: Canvas()).drop { $0 != "\n" }.dropFirst()),
+      statusText(status, headline: headline, on: Canvas()),
       groupText(status.groups[0], in: status, outage: headline.outage, on: Canvas()),
       whyText(Samples.why, outage: headline.outage, on: Canvas()),
       String(diagnosisText(diagnosis, on: Canvas()).trimmingPrefix("FAIL  ")),
@@ -61,6 +61,60 @@ import Testing
     #expect(Headline(status).outage == nil)
   }
 
+  private func pair(_ change: (inout StatusReport) -> Void) -> [String] {
+    var status = Samples.status
+    status.groups = [Samples.web]
+    status.groups[0].virtualAddresses.removeLast()
+    change(&status)
+    return Headline(status).lines
+  }
+
+  @Test func `a headline that is not Healthy says whether the VIP is served`() {
+    #expect(pair { _ in } == ["Degraded: alpha serves web, and beta is ready to take over."])
+    #expect(pair { $0.groups[0].nodes[1].eligible = false } == ["Degraded: alpha serves web, and has no standby."])
+    #expect(
+      pair {
+        $0.groups[0].nodes[1].lacksPrograms = true; $0.groups[0].nodes[0].awaitsHook = true
+      }
+        == ["Degraded: alpha is master of web, but clients may not be served."]
+    )
+    #expect(
+      pair { $0.groups[0].virtualAddresses[0].present = false }
+        == ["Critical: alpha is master of web, but clients may not be served."]
+    )
+    #expect(
+      pair {
+        $0.groups.append($0.groups[0]); $0.groups[1].name = "mail"; $0.groups[1].nodes[1].eligible = false
+      }
+        == ["Degraded: All 2 groups are served, but 1 may not survive a failover."]
+    )
+    #expect(
+      pair {
+        $0.groups.append(Samples.web); $0.groups[1].name = "mail"
+      }
+        == ["Critical: Clients of mail may not be served, but those of 1 other group are."]
+    )
+  }
+
+  @Test func `only an election soon after the start is called so`() {
+    var status = Samples.status
+    status.groups[0].reason = "the group had no master"
+    #expect(statusText(status, on: Canvas()).contains("↳ the group had no master"))
+    status.uptimeMilliseconds = 183_000
+    var why = Samples.why
+    (why.group, why.headline) = (status.groups[0], status.headline(of: status.groups[0]))
+    for text in [
+      statusText(status, on: Canvas()), groupText(status.groups[0], in: status, on: Canvas()),
+      whyText(why, status: status, on: Canvas()),
+    ] { #expect(text.contains("elected at start"), "\(text)") }
+  }
+
+  @Test func `events say standby, and leave a group called backup alone`() {
+    var event = Samples.events[0]
+    event.message = "backup: backup -> master (term 2): master backup is dead"
+    #expect(eventText(event, on: Canvas()).hasSuffix("backup: standby -> master (term 2): master backup is dead\n"))
+  }
+
   @Test func `counts of connections appear only on request, with their period`() {
     var group = Samples.web
     group.connections = ConnectionsReport(listed: 0, aborted: 8, tickled: 0)
@@ -73,7 +127,7 @@ import Testing
     var group = Samples.web
     #expect(group.word(for: .backup, of: "beta") == "standby")
     group.nodes[1].eligible = false
-    #expect(group.word(for: .backup, of: "beta") == "backup")
+    #expect(group.role(for: .backup, of: "beta") == "not ready")
   }
 
   @Test(arguments: [true, false])

@@ -16,7 +16,7 @@ import Testing
     status.groups[0].nodes[1].otherRole = "replica"
     #expect(status.groups[0].findings(on: "alpha").isEmpty)
     #expect(status.forecast(for: status.groups[0]).hasSuffix("as soon as a replica is promoted"))
-    #expect(statusText(status, on: Canvas()).contains("beta (once promoted)"))
+    #expect(statusText(status, verbose: true, on: Canvas()).contains("beta (once promoted)"))
     // The primary does not become a replica when the last of those fails.
     status.groups[0].nodes[1].otherRole = "primary"
     #expect(status.findings.first?.severity == .exposed)

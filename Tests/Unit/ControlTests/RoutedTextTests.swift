@@ -108,7 +108,7 @@ struct RoutedTextTests {
   @Test func `several nodes serve an anycast group without a split brain`() {
     var status: StatusReport = anycast(beta: .master)
     #expect(diagnosis(status).items.allSatisfy { $0.grade == .good })
-    #expect(statusText(status, on: Canvas()).contains("anycast: alpha, beta"))
+    #expect(statusText(status, verbose: true, on: Canvas()).contains("anycast: alpha, beta"))
     #expect(!groupText(status.groups[0], in: status, verbose: true, on: Canvas()).contains("master"))
     #expect(!statusText(status, verbose: true, on: Canvas()).contains("master"))
     #expect(!metrics(status).contains("baton_group_master{") && !metrics(status).contains("baton_group_standbys{"))

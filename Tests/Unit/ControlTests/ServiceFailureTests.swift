@@ -66,7 +66,7 @@ import Testing
   @Test(arguments: [("http", "weight -2"), ("exec", "weight -2"), ("process", "ignore")])
   func `a standby whose service fails is a warning, and forbids no stop`(kind: String, consequence: String) {
     let status = pair(["passed", "timeout"], kind: kind, consequence: consequence)
-    #expect(Headline(status).lines == ["Degraded"])
+    #expect(Headline(status).lines == ["Degraded: alpha serves web."])
     #expect(Headline(status).findings.map(\.line) == ["web: probe chk fails on beta: timeout"])
     #expect(status.groups[0].standbyNames == ["beta (probe fails)"])
     #expect(status.forecast(for: status.groups[0]).hasSuffix(", but probe chk fails there"))

@@ -9,9 +9,7 @@ struct StatusTextTests {
   func whole() {
     #expect(
       statusText(Samples.status, verbose: true, on: Canvas()) == """
-        shop as seen from alpha (Baton 0.5.0, uptime 3 h 12 min, heartbeat interval 100 ms)
         database is down: no master
-        lease: 143.2 ms left, gate on, guardian pid 4711, VIP lifetime 30 s
         web: 2001:db8::100 on eth0 is missing
         database: 10.0.0.200 on eth1 is present though alpha is not master
         path 2 to beta: no heartbeats received
@@ -19,6 +17,8 @@ struct StatusTextTests {
         gamma has not been seen since this agent started
         database: alpha is in fault state: probe postgres fails: connection refused
 
+        shop as seen from alpha (Baton 0.5.0, uptime 3 h 12 min, heartbeat interval 100 ms)
+        lease: 143.2 ms left, gate on, guardian pid 4711, VIP lifetime 30 s
         NODE   STATE       PATH                          RTT  LOSS IN  LOSS OUT  LAST SEEN  VERSION
         alpha  local                                                                        0.5.0
         beta   alive       10.0.0.1 → 10.0.0.2  up    212 µs      0 %     2.1 %  43 ms ago  0.5.0
@@ -29,7 +29,7 @@ struct StatusTextTests {
         web       alpha   beta     10.0.0.100/24       12  master  150       3 min 2 s  available
                                    2001:db8::100/64
           ↳ alpha ranks first among the live nodes
-          ↳ last served: beta not on record, gamma not on record
+          ↳ beta has never been seen as master; gamma has never been seen as master
         database  none    none     10.0.0.200/24        3  fault   100       4.5 s      available
           ↳ probe postgres fails: connection refused
 
@@ -64,26 +64,20 @@ struct StatusTextTests {
     status.rejectedDatagrams = ["replayed": 10, "unknownLife": 6]
     #expect(
       statusText(status, on: Canvas()) == """
-        shop as seen from alpha (Baton 0.5.0, uptime 3 h 12 min)
         Healthy: alpha is master of web, and beta is ready to take over.
 
-        NODE   STATE  PATH                        RTT
-        alpha  local
-        beta   alive  10.0.0.1 → 10.0.0.2  up  212 µs
-
-        GROUP  MASTER  STANDBY  VIP            LOCAL   FOR
-        web    alpha   beta     10.0.0.100/24  master  3 min 2 s
-          ↳ alpha ranks first among the live nodes
-
-        PROBE  GROUP  STATE    FOR         TARGET
-        http   web    passing  3 min 20 s  GET http://127.0.0.1:80/health
-
-        PEER  GROUP  ROLE     PROBES
-        beta  web    standby  http: passed
+        shop as seen from alpha (Baton 0.5.0, uptime 3 h 12 min)
+        NODE   STATE  ROLE     PRIORITY   VIP            PROBES
+        alpha  local  master   150        10.0.0.100/24  http: passed
+        beta   alive  standby  60 of 100                 http: passed
 
         """
     )
     #expect(statusText(status, verbose: true, on: Canvas()).hasSuffix("10 replayed, 6 unknown incarnation\n"))
+    status.nodes[1].paths[0].lossInPercent = 3
+    #expect(statusText(status, on: Canvas()).contains("LOSS IN"))
+    status.nodes[1].paths[0].received = 32
+    #expect(!statusText(status, on: Canvas()).contains("LOSS IN"), "one heartbeat was lost at the start")
   }
 
   @Test("which nodes have which release is said while they do not all have the same")
@@ -112,7 +106,7 @@ struct StatusTextTests {
 
       gate (self-fencing) is unavailable: open nf_tables: EPERM
       guardian (watchdog process) is not running
-      agent stalled for more than a heartbeat interval 2 times
+      the agent has stalled 2 times in 3 h
 
       """
     #expect(statusText(status, verbose: true, on: Canvas()).contains("\nlease: none, VIP lifetime 3 s\n"))
@@ -164,7 +158,7 @@ struct StatusTextTests {
       verdict: .passing,
       found: [finding("beta", "passed")]
     )
-    #expect(statusText(status, on: Canvas()).contains("health\n  ↳ probed from beta: passed\n"))
+    #expect(statusText(status, verbose: true, on: Canvas()).contains("health\n  ↳ probed from beta: passed\n"))
   }
 
   @Test("a group that is held, in a pipe")
@@ -177,7 +171,7 @@ struct StatusTextTests {
         path 2 to beta: no heartbeats received
         the configuration of beta differs from this node's
         gamma has not been seen since this agent started
-        last served: beta not on record, gamma not on record
+        beta has never been seen as master; gamma has never been seen as master
         safety: available (a partition can cause split brain); preempt: on (fails back to a higher-ranked node)
 
         VIP               INTERFACE  LOCAL
@@ -215,7 +209,7 @@ struct StatusTextTests {
     #expect(text.contains("\nalpha is in maintenance until 2026-01-02T03:05:35.678Z, 90 s from now\n"))
     #expect(text.contains("\nalpha  local, maintenance\n"))
     status.groups[0].state = .backup
-    #expect(groupText(status.groups[0], in: status, on: Canvas()).contains("\nalpha is backup: in maintenance\n"))
+    #expect(groupText(status.groups[0], in: status, on: Canvas()).contains("\nalpha is in maintenance\n"))
     status.maintenance.until = nil
     #expect(statusText(status, on: Canvas()).contains("\nalpha is in maintenance until `baton maintenance off`\n"))
   }
@@ -227,17 +221,6 @@ struct StatusTextTests {
     #expect(coloured.contains("\u{1b}[1;31mdown\u{1b}[0m"))
     #expect(coloured.replacing(/\u{1b}\[[0-9;]*m/, with: "") == statusText(Samples.status, on: Canvas()))
     #expect(!statusText(Samples.status, on: Canvas()).contains("\u{1b}"))
-  }
-
-  @Test("on a terminal no line is wider than it, down to 60 columns", arguments: [60, 72, 80, 100, 132, 200])
-  func width(columns: Int) {
-    let text = statusText(Samples.status, on: Canvas(width: columns))
-    // The headline and the findings are prose that may wrap.
-    for line in text.split(separator: "\n").drop(while: { !$0.hasPrefix("NODE") }) {
-      #expect(line.count <= columns, "\(line)")
-      #expect(line.last != " ")
-    }
-    #expect(text.contains("↳ alpha ranks first"))
   }
 
   @Test("why: the answer, then the events")
@@ -257,7 +240,7 @@ struct StatusTextTests {
     #expect(whyText(short, on: Canvas()) == "alpha holds web because it ranks first among the live nodes\n")
   }
 
-  @Test("events, one a line, cut to the terminal")
+  @Test("events, one a line")
   func events() {
     #expect(
       Samples.events.map { eventText($0, on: Canvas()) }.joined() == """
@@ -266,10 +249,6 @@ struct StatusTextTests {
         2026-01-02T03:04:04.678Z  info     the configuration was read again
 
         """
-    )
-    #expect(
-      eventText(Samples.events[0], on: Canvas(width: 60))
-        == "2026-01-02T03:00:55.678Z  warning  web: backup: beta is mas…\n"
     )
   }
 
@@ -297,13 +276,4 @@ struct StatusTextTests {
     outcome.maintenance = MaintenanceReport(on: false)
     #expect(maintenanceText(outcome, at: Samples.time) == "alpha is no longer in maintenance\n")
   }
-
-  @Test(
-    "a painted line is cut by what can be seen",
-    arguments: [
-      ("plain", 5, "plain"), ("plain", 4, "pla…"), ("\u{1b}[32mgreen\u{1b}[0m", 5, "\u{1b}[32mgreen\u{1b}[0m"),
-      ("\u{1b}[32mgreen\u{1b}[0m and more", 4, "\u{1b}[32mgre…\u{1b}[0m"),
-    ]
-  )
-  func cutting(text: String, columns: Int, cut: String) { #expect(Canvas.cut(painted: text, to: columns) == cut) }
 }

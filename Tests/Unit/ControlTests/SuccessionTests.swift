@@ -107,7 +107,7 @@ import Testing
     #expect(Set(status.findings.map(\.severity)) == [.notice, .warning, .exposed, .bad])
     var diagnosis = Diagnosis()
     diagnosis.take(status)
-    let lines = statusText(status, on: Canvas()).split(separator: "\n")
+    let lines = statusText(status, verbose: true, on: Canvas()).split(separator: "\n")
     for finding in status.findings {
       #expect(lines.count { $0 == finding.line } == 1)
       #expect(diagnosis.items.count { $0.text == finding.line } == 1)

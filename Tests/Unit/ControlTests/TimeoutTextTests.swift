@@ -31,11 +31,20 @@ import Testing
     let slow: StatusReport = status(master: "alpha", own: 700)
     #expect(notes(slow).map(\.grade) == [.notice])
     #expect(
-      statusText(slow, on: Canvas())
+      statusText(slow, verbose: true, on: Canvas())
         .contains(
           "the timeout of alpha is 700 ms instead of 175 ms, because the agent woke up 300 ms late; it shortens"
         )
     )
+  }
+
+  @Test func `a brief status has one line for a stall, below the hosts`() {
+    var slow: StatusReport = status(master: "alpha", own: 700)
+    (slow.lease.timesLate, slow.rejectedDatagrams) = (1, [:])
+    for text in [statusText(slow, on: Canvas()), groupText(slow.groups[0], in: slow, on: Canvas())] {
+      #expect(text.hasSuffix("\n\nafter a stall, the timeout of alpha is 700 ms instead of 175 ms\n"), "\(text)")
+      #expect(!text.contains("stalled"))
+    }
   }
 
   @Test func `the timeout of a peer matters only if it is master`() {

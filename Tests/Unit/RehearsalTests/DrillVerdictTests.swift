@@ -151,7 +151,7 @@ struct DrillVerdictTests {
     (step.forecastMilliseconds, step.twoHoldersMilliseconds) = (59_900, 300)
     step.hooks = [.init(node: name, group: name, name: "master", succeeded: true, result: "", tookMilliseconds: 12)]
     let lines = DrillTable(steps: [step, step]).lines
-    #expect(lines.allSatisfy { $0.count <= 100 })
+    #expect(lines.allSatisfy { $0.count <= 100 && !$0.contains("…") })
     for part in ["standby-in", "12 hung", "took 12 ms", "split brain"] {
       #expect(lines.count { $0.contains(part) } == 2)
     }

@@ -9,18 +9,17 @@ package enum Report {
   ///
   /// - Parameter interval: The time between two heartbeats.
   package static func text(_ results: [DrillSuite.Result], interval: Duration) -> String {
-    var table = TextTable(
-      header: [
-        "scenario" + (results.first.map { " (\($0.agent))" } ?? ""), "outage", "worst", "budget", "two hosts",
-        "takeovers",
-        "reset", "hung", "verdict",
-      ],
-      rightAligned: Set(1...7)
-    )
-    if results.allSatisfy({ $0.runs.count <= 1 }) { table.hide(["worst"]) }
+    let header: [String] = [
+      "scenario" + (results.first.map { " (\($0.agent))" } ?? ""), "outage", "worst", "budget", "two hosts",
+      "takeovers", "reset", "hung", "verdict",
+    ]
+    let isRepeated: Bool = results.contains { $0.runs.count > 1 }
+    func shown(_ row: [String]) -> [String] { zip(header, row).filter { isRepeated || $0.0 != "worst" }.map(\.1) }
+    var table = TextTable(header: shown(header), rightAligned: Set(1..<shown(header).count - 1))
     var scenario: Scenario?
     for result in results {
-      table.add([result.scenario == scenario ? "  " + result.agent : result.scenario.rawValue] + cells(of: result))
+      let name: String = result.scenario == scenario ? "  " + result.agent : result.scenario.rawValue
+      table.add(shown([name] + cells(of: result)))
       scenario = result.scenario
     }
     var lines = table.lines

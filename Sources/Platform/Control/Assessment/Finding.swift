@@ -26,6 +26,8 @@ package struct Finding: Hashable, Sendable {
   package var isFault: Bool = false
   /// Whether it predicts the result of a future failure. The headline of an outage leaves such findings out.
   package var isForecast: Bool
+  /// Whether it is one of the notices about a stall, which a brief status sums up in `stallNote`.
+  package var isAboutStall: Bool = false
 
   package init(
     severity: Severity,
@@ -49,11 +51,12 @@ extension [Finding] {
     _ text: String?,
     labels: [String: String] = [:],
     isFault: Bool = false,
-    isForecast: Bool = false
+    isForecast: Bool = false,
+    isAboutStall: Bool = false
   ) {
     guard let text else { return }
     var finding = Finding(severity: severity, text: text, labels: labels, isForecast: isForecast)
-    finding.isFault = isFault
+    (finding.isFault, finding.isAboutStall) = (isFault, isAboutStall)
     append(finding)
   }
 

@@ -16,7 +16,7 @@ extension StatusReport {
     for member in nodes { list.add(.warning, missingKeyNote(member)) }
     list.add(.warning, safetyProblem)
     list.add(.notice, mixedVersions)
-    list.add(.notice, longerTimeout)
+    list.add(.notice, longerTimeout, isAboutStall: true)
     for peer in nodes where !peer.isHere { list.add(.notice, longerTimeout(ofMaster: peer)) }
     list.add(.warning, stateProblem.map { "terms and maintenance may be forgotten by the next start: \($0)" })
     list.add(.warning, journal.note)
@@ -56,12 +56,7 @@ extension StatusReport {
       list.add(.warning, text, labels: [node: "has no working \(part)"], isFault: true)
     }
     list.add(.notice, lease.renewalProblem.map { "lease is renewed by transactions in nf_tables: \($0)" })
-    if lease.timesLate > 0 {
-      list.add(
-        .notice,
-        "agent stalled for more than a heartbeat interval \(counted(lease.timesLate, "time")) \(sinceStart)"
-      )
-    }
+    list.add(.notice, stallCount, isAboutStall: true)
     return list
   }
 
@@ -139,12 +134,30 @@ extension StatusReport {
     return nil
   }
 
+  /// One short line for the notices about stalls. It is nil where a master's longer timeout says all that matters.
+  package var stallNote: String? {
+    let isMaster: Bool = groups.contains { $0.state == .master }
+    guard isMaster || !nodes.contains(where: { !$0.isHere && longerTimeout(ofMaster: $0) != nil }) else { return nil }
+    if timeout.cause != nil { return "after a stall, \(timeoutChange)" }
+    guard stallCount != nil else { return nil }
+    return "the agent has stalled \(counted(lease.timesLate, "time")) in \(coarse(.milliseconds(uptimeMilliseconds)))"
+  }
+
+  private var stallCount: String? {
+    guard lease.timesLate > 0, !isOfWitness else { return nil }
+    return "agent stalled for more than a heartbeat interval \(counted(lease.timesLate, "time")) \(sinceStart)"
+  }
+
+  private var timeoutChange: String {
+    let length: String = Duration.milliseconds(timeout.milliseconds).readable
+    return
+      "the timeout of \(node) is \(length) instead of \(Duration.milliseconds(timeout.shortestMilliseconds).readable)"
+  }
+
   private var longerTimeout: String? {
     guard let cause = timeout.cause else { return nil }
-    let length: String = Duration.milliseconds(timeout.milliseconds).readable
-    let shortest: String = Duration.milliseconds(timeout.shortestMilliseconds).readable
     let end: String? = timeout.until.map { "; it shortens after \(max($0 - time, .zero).readable) without a stall" }
-    return "the timeout of \(node) is \(length) instead of \(shortest), because \(cause)\(end ?? "")"
+    return "\(timeoutChange), because \(cause)\(end ?? "")"
   }
 
   /// A master's timeout is the failover time. Heartbeats do not say whether it was configured or has grown.

@@ -22,6 +22,12 @@ extension GroupReport {
       let severity: Finding.Severity = member.state == .master ? .bad : .warning
       list.add(severity, member.forwardingProblem, labels: [member.node: "does not forward"])
     }
+    return list + masterFindings(on: node)
+  }
+
+  /// The warnings that a master may not serve its clients.
+  func masterFindings(on node: String) -> [Finding] {
+    var list: [Finding] = []
     for member in nodes where member.state == .master {
       let isPostponed = rideThrough?.hooksWait == true && !probes.contains(where: \.kind.asksService)
       if member.awaitsHook == true || isPostponed {

@@ -73,11 +73,12 @@ package struct LastServed: Sendable {
 }
 
 extension GroupReport {
-  /// `last served: beta 3 d ago, gamma not on record`; nil with anycast, and without other nodes than the master.
+  /// `beta was last master 3 d ago`; nil with anycast, and without other nodes than the master.
   package func lastServedNote(at now: Timestamp, _ format: (Duration) -> String) -> String? {
     let parts: [String] = nodes.filter { $0.state != .master && $0.node != master }.map { member in
-      "\(member.node) \(member.lastServed.map { "\(format(max(now - $0, .zero))) ago" } ?? "not on record")"
+      member.lastServed.map { "\(member.node) was last master \(format(max(now - $0, .zero))) ago" }
+        ?? "\(member.node) has never been seen as master"
     }
-    return isAnycast || parts.isEmpty ? nil : "last served: \(parts.joined(separator: ", "))"
+    return isAnycast || parts.isEmpty ? nil : parts.joined(separator: "; ")
   }
 }

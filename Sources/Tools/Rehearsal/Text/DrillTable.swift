@@ -27,7 +27,7 @@ struct DrillTable {
         isTime: true,
         legend: "the longest gap expected from the heartbeat timeout and the hooks that delay clients"
       ) { $0.forecastMilliseconds.map { [$0.readableMilliseconds] } ?? [] },
-      Column(title: "MOVED TO") { $0.successors.map { TextTable.cut($0, to: 16) } },
+      Column(title: "MOVED TO") { $0.successors.flatMap { Self.cell($0, within: 16) } },
       Column(title: "CONNECTIONS", legend: "what happened to idle connections that were open before the step") {
         $0.connections.fates
       },
@@ -46,7 +46,7 @@ struct DrillTable {
     )
     var heights: [Int] = []
     for step in steps {
-      let cells: [[String]] = [Self.wrap(step.description, to: room)] + columns.map { $0.cell(step) }
+      let cells: [[String]] = [Self.cell(step.description, within: room)] + columns.map { $0.cell(step) }
       let height: Int = cells.map(\.count).max() ?? 0
       for line in 0..<height { table.add(cells.map { line < $0.count ? $0[line] : "" }) }
       heights.append(height)
@@ -57,12 +57,19 @@ struct DrillTable {
       lines += rest.prefix(height)
       rest = rest.dropFirst(height)
       for remark in step.remarks {
-        lines += Self.wrap(remark, to: Self.width - 4).enumerated().map {
+        lines += brokenLines(remark, within: Self.width - 4).enumerated().map {
           ($0.offset == 0 ? "  ↳ " : "    ") + $0.element
         }
       }
     }
     return lines + [""] + legend(for: columns)
+  }
+
+  /// The lines of a cell. A name that is longer than a line continues in the next, so that the columns stay in place.
+  private static func cell(_ text: String, within width: Int) -> [String] {
+    brokenLines(text, within: width).flatMap { (line: String) -> [String] in
+      stride(from: 0, to: line.count, by: width).map { String(line.dropFirst($0).prefix(width)) }
+    }
   }
 
   private func legend(for columns: [Column]) -> [String] {
@@ -75,19 +82,6 @@ struct DrillTable {
       )
     }
     return lines + columns.compactMap { column in column.legend.map { "\(column.title): \($0)." } }
-  }
-
-  /// Breaks lines between words, and cuts a word that is longer than a line.
-  private static func wrap(_ text: String, to width: Int) -> [String] {
-    var lines: [String] = []
-    for word in text.split(separator: " ").map({ TextTable.cut(String($0), to: width) }) {
-      if let last = lines.last, last.count + 1 + word.count <= width {
-        lines[lines.count - 1] = "\(last) \(word)"
-      } else {
-        lines.append(word)
-      }
-    }
-    return lines
   }
 }
 

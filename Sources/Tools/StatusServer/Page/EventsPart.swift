@@ -52,7 +52,7 @@ struct EventsPart {
   private func item(_ event: EventRecord, count: Int) -> HTML {
     """
     <li class="\(event.level.rawValue)\(event.kind == .start ? " start" : "")">\(timeElement(event.time)) \
-    <span>\(event.message)\(count > 1 ? " (\(count) times)" : "")</span></li>
+    <span>\(event.plainMessage)\(count > 1 ? " (\(count) times)" : "")</span></li>
     """
   }
 }

@@ -44,7 +44,7 @@ struct GroupsPart {
       <h3>\(group.name)</h3><p class="addresses">\(addresses)</p>\
       <p class="holder">\(group.holder.prefix)<b>\(group.holder.subject)</b>\
       \(next.isEmpty ? "" : ", standby \(next)\(time)")</p>\
-      <p class="reason">\(status.localState(in: group, for: coarse(status.time - group.since)))</p>\
+      <p class="reason">\(status.plainState(in: group, for: coarse(status.time - group.since)))</p>\
       \(announced == 0 ? "" : "<p class=\"resets\">\(status.node) announces \(counted(announced, "VIP")) by BGP</p>" as HTML)\
       \(group.lastServedNote(at: status.time, coarse).map { "<p class=\"resets\">\($0)</p>" as HTML } ?? "")\
       \(group.moveNotes.map { "<p class=\"resets\">\($0)</p>" as HTML })\
@@ -60,7 +60,7 @@ struct GroupsPart {
       let outcomes: [PeerProbeReport] = group.outcomes(of: node, on: status.node)
       let failing = outcomes.filter { $0.outcome != .passed }.map { "\($0.name): \($0.outcome)" }
       return """
-        <tr><th scope="row">\(node.node)</th><td>\(node.state.map { group.word(for: $0, of: node.node) } ?? "unreachable")</td>\
+        <tr><th scope="row">\(node.node)</th><td>\(node.state.map { group.role(for: $0, of: node.node) } ?? "unreachable")</td>\
         <td>\(priority ?? "\(node.priority)")</td>\
         <td>\(node.probes.isEmpty ? "none" : failing.isEmpty ? "all passed" : failing.joined(separator: ", "))</td></tr>
         """

@@ -12,9 +12,8 @@ struct Check: ParsableCommand {
     commandName: "check",
     abstract: "Validate a configuration file and summarize its effect.",
     discussion: """
-      Errors are reported with line and column, and the exit status is 5. For a valid file, prints the detection and \
-      failover times, the ranking of the nodes and the effect of each probe. Warnings mark settings that are valid but \
-      probably unintended.
+      Errors are reported with line and column, and the exit status is 5. For a valid file, prints the failover \
+      times. Warnings mark settings that are valid but probably unintended.
 
       The key file and the files that probes need are checked too. On the host that the file is for, so are \
       interfaces, addresses, programs, sysctls and the firewall. To check a file on another machine, use --without-key \
@@ -34,16 +33,20 @@ struct Check: ParsableCommand {
   @Flag(help: "Treat warnings as errors (exit status 5).")
   var strict = false
 
+  @Flag(name: .shortAndLong, help: "Also explain the times, the ranking of the nodes and the effect of each probe.")
+  var verbose: Bool = false
+
   func run() throws {
     do throws(ConfigurationErrors) {
       let configuration = try Self.examine(file, node: node, withoutKey: withoutKey)
       let report = ConfigurationReport(configuration, tick: NodeConfiguration.kernelTick)
       let count: Int = configuration.warnings.count
       let verdict = "\(file) is valid\(count == 0 ? "" : ", with " + counted(count, "warning"))."
-      Terminal.write(([verdict] + FailoverSummary(report).lines).joined(separator: "\n") + "\n\n")
+      let summary = FailoverSummary(report)
+      Terminal.say(([verdict] + summary.lines + (verbose ? [] : summary.cautions)).joined(separator: "\n") + "\n")
       Terminal.complain(configuration.warnings.map(\.description))
       if node == nil { Terminal.complain(ListenerCheck.notes(configuration.settings)) }
-      Terminal.write(report.lines.joined(separator: "\n") + "\n")
+      if verbose { Terminal.say("\n" + report.lines.joined(separator: "\n") + "\n") }
       guard strict, !configuration.warnings.isEmpty else { return }
       Terminal.complain("\(counted(configuration.warnings.count, "warning")), which --strict treats as errors")
     } catch {

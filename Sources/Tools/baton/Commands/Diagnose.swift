@@ -17,8 +17,8 @@ struct Diagnose: ParsableCommand {
       paths to unreachable nodes. Exits with 1 if a check fails, or if no node could take over from a master. \
       --compare shows how another node's configuration differs:
 
-        ssh beta cat /etc/baton/baton.yaml > beta.yaml
-        baton diagnose --compare beta.yaml
+          ssh beta cat /etc/baton/baton.yaml > beta.yaml
+          baton diagnose --compare beta.yaml
 
       --bundle writes the results, the status, recent events and the host's network state to one text file for a bug \
       report. Keys and passwords are redacted; review the file before you send it.
@@ -91,7 +91,7 @@ struct Diagnose: ParsableCommand {
       diagnosis.take(bundle == nil ? error : error.withoutValues)
     }
     for problem in SavedFirewallCheck().problems { diagnosis.add(.warning, problem.message, problem.suggestion) }
-    Terminal.write(diagnosisText(diagnosis, on: Terminal.canvas))
+    Terminal.say(diagnosisText(diagnosis, on: Terminal.canvas))
     if let bundle { try write(diagnosis, client, of: config, to: bundle) }
     if diagnosis.isBad { throw Exit.failed }
   }
@@ -104,7 +104,7 @@ struct Diagnose: ParsableCommand {
       Terminal.complain("\(error)", hint: error.cause.code == EEXIST ? "choose a file that does not exist yet" : nil)
       throw Exit.failed
     }
-    Terminal.write(
+    Terminal.say(
       "\nWrote \(path). Known keys and passwords are redacted; review it before you send it.\n"
     )
   }

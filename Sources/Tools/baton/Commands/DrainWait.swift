@@ -124,10 +124,10 @@ struct DrainWait {
       usleep(Self.pollMicroseconds / 2)
       status = (try? daemon.client.status(group: group)) ?? status
     }
-    for loss in losses(in: status) { Terminal.write(loss + "\n") }
+    for loss in losses(in: status) { Terminal.say(loss + "\n") }
     status.groups.removeAll { $0.draining(on: node) == nil }
     if case .pending(let notes) = progress(in: status), !notes.isEmpty {
-      Terminal.write(notes.joined(separator: "\n") + "\n")
+      Terminal.say(notes.joined(separator: "\n") + "\n")
     }
   }
 
@@ -155,13 +155,13 @@ struct DrainWait {
     while true {
       let waited: Duration = start.duration(to: .now)
       let status: StatusReport = try daemon.ask { (client) throws(ControlError) in try client.status(group: group) }
-      for loss in losses(in: status) where !isQuiet && told.insert(loss).inserted { Terminal.write(loss + "\n") }
+      for loss in losses(in: status) where !isQuiet && told.insert(loss).inserted { Terminal.say(loss + "\n") }
       switch progress(in: status) {
       case .done:
         guard group != nil || SpareVote(node: node, status: status).isCurrent(within: waited) else { break }
         try requireAnswers(daemon)
         guard !isQuiet else { return }
-        return Terminal.write(try daemon.ask(conclusion(from:)) + "\n")
+        return Terminal.say(try daemon.ask(conclusion(from:)) + "\n")
       case .unserved(let cause):
         let since: Timestamp = unservedSince ?? status.time
         unservedSince = since
@@ -176,7 +176,7 @@ struct DrainWait {
         let counts: [Int?] = status.groups.map { $0.draining(on: node)?.connections }
         let isNews: Bool = shown.map { $0.counts != counts && status.time - $0.time >= .seconds(1) } ?? true
         if isNews, !isQuiet, !notes.isEmpty, !status.groups.contains(where: isUncounted) {
-          Terminal.write(notes.joined(separator: "\n") + "\n")
+          Terminal.say(notes.joined(separator: "\n") + "\n")
           shown = (counts, status.time)
         }
       }

@@ -12,7 +12,7 @@ struct Events: ParsableCommand {
       Without --since, shows the latest events since batond started. With a time, also reads the journal on disk. \
       Times are UTC. --json prints one object per line.
 
-        baton events --since 2h --group web
+          baton events --since 2h --group web
       """
   )
 
@@ -86,7 +86,7 @@ struct Events: ParsableCommand {
       if json {
         try printJSON(event, pretty: false)
       } else {
-        Terminal.write(eventText(event, on: canvas))
+        Terminal.say(eventText(event, on: canvas))
       }
     }
   }

@@ -76,7 +76,7 @@ struct Handover: ParsableCommand {
         if json {
           try printJSON(report, pretty: true)
         } else {
-          Terminal.write(handoverText(report))
+          Terminal.say(handoverText(report))
         }
         return report
       } catch {

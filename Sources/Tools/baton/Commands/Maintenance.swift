@@ -47,7 +47,7 @@ struct Maintenance: ParsableCommand {
       if json {
         try printJSON(outcome, pretty: true)
       } else {
-        Terminal.write(maintenanceText(outcome, at: .now))
+        Terminal.say(maintenanceText(outcome, at: .now))
       }
       return outcome.node
     }

@@ -27,7 +27,7 @@ struct Probes: ParsableCommand {
       if json {
         try printJSON(report, pretty: true)
       } else {
-        Terminal.write(probesText(report, on: Terminal.canvas))
+        Terminal.say(probesText(report, on: Terminal.canvas))
       }
     }
   }
@@ -63,7 +63,7 @@ struct Probe: ParsableCommand {
       if json {
         try printJSON(report, pretty: true)
       } else {
-        Terminal.write(trialText(report, on: Terminal.canvas))
+        Terminal.say(trialText(report, on: Terminal.canvas))
       }
       passed = report.passed
     }

@@ -74,7 +74,7 @@ struct Reload: ParsableCommand {
       Terminal.complain(check ? text : "reload refused: \(text)")
     }
     guard report.refusals.isEmpty else { return }
-    Terminal.write(check ? "the files on disk are in force\n" : "configuration reloaded\n")
-    if let changes = report.changes { Terminal.write("  \(ReloadReport.summary(of: changes))\n") }
+    Terminal.say(check ? "the files on disk are in force\n" : "configuration reloaded\n")
+    if let changes = report.changes { Terminal.say("  \(ReloadReport.summary(of: changes))\n") }
   }
 }

@@ -13,8 +13,8 @@ struct Report: ParsableCommand {
       The report is computed from this node's journal on disk. To cover the periods when this node was down, add the \
       journals of the other nodes, as printed by `baton events --json`:
 
-        ssh beta baton events --json --since 30d > beta.json
-        baton report --journal beta.json
+          ssh beta baton events --json --since 30d > beta.json
+          baton report --journal beta.json
       """
   )
 
@@ -48,7 +48,7 @@ struct Report: ParsableCommand {
     if json {
       try daemon.ask { (_) throws(ControlError) in try printJSON(reports, pretty: true) }
     } else {
-      Terminal.write(reports.map { availabilityText($0, on: Terminal.canvas) }.joined(separator: "\n"))
+      Terminal.say(reports.map { availabilityText($0, on: Terminal.canvas) }.joined(separator: "\n"))
     }
   }
 

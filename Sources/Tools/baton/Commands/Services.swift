@@ -39,7 +39,7 @@ struct Services: ParsableCommand {
         } else if isScreen {
           Screen.show(servicesText(report, on: Terminal.canvas))
         } else {
-          Terminal.write(servicesText(report, on: Terminal.canvas))
+          Terminal.say(servicesText(report, on: Terminal.canvas))
         }
         if watch { sleep(1) }
       } while watch
@@ -103,7 +103,7 @@ struct Drain: ParsableCommand {
     var isOver = true
     try daemon.ask { (client) throws(ControlError) in
       var report = try client.drainServer(request)
-      if !json { Terminal.write(serverDrainText(report, at: .now)) }
+      if !json { Terminal.say(serverDrainText(report, at: .now)) }
       if wait { isOver = try waitForEnd(&report, client) }
       if json { try printJSON(report, pretty: true) }
     }
@@ -133,7 +133,7 @@ struct Drain: ParsableCommand {
         let server = service.servers.first(where: { $0.name == report.server.name })
       else { return false }
       (report.service, report.server) = (service, server)
-      if !json, server.connections != former { Terminal.write("\(leftText(server))\n") }
+      if !json, server.connections != former { Terminal.say("\(leftText(server))\n") }
     }
     return report.server.drain != nil
   }

@@ -9,9 +9,8 @@ struct Status: ParsableCommand {
     commandName: "status",
     abstract: "Show the cluster as seen from this node.",
     discussion: """
-      Lists the nodes and heartbeat paths, each group with its master and standbys, and the local probes. Lease, \
-      packet loss and other details appear when they are unusual, or with --verbose. With GROUP, shows that group in \
-      detail.
+      Says whether the VIPs are served, and lists the nodes and groups. Heartbeat paths, probes and other details \
+      appear when they are unusual, or with --verbose. With GROUP, shows that group in detail.
 
       --json prints the full report, or with GROUP that group's object; with --watch, one report per line.
       """
@@ -26,7 +25,7 @@ struct Status: ParsableCommand {
   @Flag(help: "Update on every change, until Ctrl-C.")
   var watch = false
 
-  @Flag(name: .shortAndLong, help: "Also show details that are normal: lease, packet loss, versions, terms.")
+  @Flag(name: .shortAndLong, help: "Also show details that are normal: paths, probes, lease, versions, terms.")
   var verbose: Bool = false
 
   @OptionGroup var daemon: DaemonOptions
@@ -40,7 +39,7 @@ struct Status: ParsableCommand {
         if json {
           try printReport(report, pretty: true)
         } else {
-          Terminal.write(try text(report))
+          Terminal.say(try text(report))
         }
       }
     }
@@ -58,7 +57,7 @@ struct Status: ParsableCommand {
       } else if isScreen {
         Screen.show(try text(report))
       } else {
-        Terminal.write(separator + (try text(report)))
+        Terminal.say(separator + (try text(report)))
         separator = "\n"
       }
     }

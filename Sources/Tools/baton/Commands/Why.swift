@@ -38,7 +38,8 @@ struct Why: ParsableCommand {
         try printJSON(report, pretty: true)
       } else {
         let outage: OutageHeadline? = client.outage(of: [report.group], at: report.time)
-        Terminal.write(whyText(report, outage: outage, on: Terminal.canvas))
+        let status: StatusReport? = report.group.tookVacancy ? try? client.status(group: group) : nil
+        Terminal.say(whyText(report, outage: outage, status: status, on: Terminal.canvas))
       }
     }
   }
@@ -51,6 +52,6 @@ struct Why: ParsableCommand {
     }
     let starts = EventFilter(kinds: [.start], from: time)
     let next = try client.journal(matching: starts).first
-    Terminal.write(pastText(PastStanding(of: group, at: time, events, next: next), on: Terminal.canvas))
+    Terminal.say(pastText(PastStanding(of: group, at: time, events, next: next), on: Terminal.canvas))
   }
 }

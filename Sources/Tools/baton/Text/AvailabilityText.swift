@@ -41,7 +41,7 @@ private func uncertainLines(_ periods: [UncertainPeriod], on canvas: Canvas) -> 
     )
   }
   let heading = "  \(counted(periods.count, "uncertain period")), in which clients may not have been served"
-  return ["", heading, ""] + table.lines(on: canvas).map { "  \($0)" }
+  return ["", heading, ""] + table.lines(on: canvas.narrowed(by: 2)).map { "  \($0)" }
 }
 
 private func originText(_ outage: AvailabilityReport.Outage) -> String {
@@ -74,7 +74,7 @@ private func outageLines(_ outages: [AvailabilityReport.Outage], label: String =
       Cell(outage.cause)
     )
   }
-  return ["  \(label)\(summary)", ""] + table.lines(on: canvas).map { "  \($0)" }
+  return ["  \(label)\(summary)", ""] + table.lines(on: canvas.narrowed(by: 2)).map { "  \($0)" }
 }
 
 /// The periods that the journals do not cover: the time before they begin, and the sum of the others.

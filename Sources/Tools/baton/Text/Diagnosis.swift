@@ -178,7 +178,7 @@ struct Diagnosis {
     }
     let text =
       changes.isEmpty
-      ? "the difference is in arguments of programs, or in settings that `baton check` does not print"
+      ? "the difference is in arguments of programs, or in settings that `baton check --verbose` does not print"
       : changes.joined(separator: "\n")
     add(.warning, "\(path) differs:\n\(text)", "copy the same file to all nodes, and reload")
   }

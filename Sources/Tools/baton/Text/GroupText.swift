@@ -10,7 +10,10 @@ func groupText(
   verbose: Bool = false,
   on canvas: Canvas
 ) -> String {
-  var blocks = [groupHeadline(group, in: report, outage, verbose: verbose, canvas)]
+  // The local state names a fault already.
+  let own: [Finding] = group.findings(on: report.node).filter { !$0.isFault }
+  let findings: [Finding] = (report.findings.filter(\.groups.isEmpty) + (outage?.remaining(own) ?? own)).merged
+  var blocks = [groupHeadline(group, in: report, outage, findings, verbose: verbose, canvas)]
   if !group.virtualAddresses.isEmpty {
     blocks.append(addressTable(group, on: report.node).lines(on: canvas))
   }
@@ -21,30 +24,27 @@ func groupText(
   let probes = probeTable([group], at: report.time, namesGroup: false, verbose: true)
   if !probes.isEmpty { blocks.append(probes.lines(on: canvas)) }
   if let hooks = group.hooks { blocks.append(hookTable(hooks, at: report.time).lines(on: canvas)) }
-  return blocks.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
+  return paragraphs(blocks + [notices(among: findings, of: report, verbose: verbose, \.text)])
 }
 
 private func groupHeadline(
   _ group: GroupReport,
   in report: StatusReport,
   _ outage: OutageHeadline?,
+  _ findings: [Finding],
   verbose: Bool,
   _ canvas: Canvas
 ) -> [String] {
   let holder: String = group.holder.prefix + canvas.paint(group.holder.subject, group.master == nil ? .bad : .good)
   let term: String = group.isAnycast ? "" : "\(group.master == report.node ? " (local)" : ""), term \(group.term)"
-  let state: String = report.localState(in: group, for: (report.time - group.since).readable)
+  let state: String = report.plainState(in: group, for: (report.time - group.since).readable)
   let isFault: Bool = group.state == .fault && group.otherRole(of: report.node) == nil
   var lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) }
   lines += [group].obstacleLines
   lines += [
     "\(canvas.paint(group.name, .title)): \(holder)\(term)", canvas.paint(state, isFault ? .bad : .plain),
   ]
-  // The line above names the fault already.
-  let own: [Finding] = group.findings(on: report.node).filter { !$0.isFault }
-  for finding in (report.findings.filter(\.groups.isEmpty) + (outage?.remaining(own) ?? own)).merged {
-    lines.append(canvas.paint(finding.text, finding.style))
-  }
+  lines += findings.filter { $0.severity > .notice }.map { canvas.paint($0.text, $0.style) }
   lines += group.moveNotes
   if let note = group.providerNote(on: report.node) { lines.append(note) }
   if let port: HealthPortReport = group.healthPort { lines.append(port.note(on: report.node)) }
@@ -188,14 +188,21 @@ private func hookTable(_ hooks: [HookReport], at now: Timestamp) -> Table {
 }
 
 /// The obstacles or the last move, and then the events of that move.
-func whyText(_ report: WhyReport, outage: OutageHeadline? = nil, on canvas: Canvas) -> String {
+///
+/// - Parameter status: Tells whether the master was elected at start.
+func whyText(_ report: WhyReport, outage: OutageHeadline? = nil, status: StatusReport? = nil, on canvas: Canvas)
+  -> String
+{
+  let headline: String = status?.plain(report.headline, about: report.group) ?? report.headline
   let obstacles: [String] = [report.group].obstacleLines
   var lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) }
-  lines += obstacles.isEmpty ? [canvas.paint(report.headline, .title)] : obstacles
-  lines += report.notes
+  lines += obstacles.isEmpty ? [canvas.paint(headline, .title)] : obstacles
+  lines += report.notes.map(\.withPlainStates)
   let events: [EventRecord] = report.sinceLastMove
   var table = Table("TIME", "EVENT")
-  for event in events { table.add(Cell("\(event.time)", .faint), Cell(event.message, event.level.style)) }
+  for event in events {
+    table.add(Cell(canvas.stamp(event.time, at: report.time), .faint), Cell(event.plainMessage, event.level.style))
+  }
   if !events.isEmpty { lines += [""] + table.lines(on: canvas) }
   if events.count < report.transitions.count {
     lines.append(canvas.paint("`baton events` lists earlier events.", .faint))
@@ -203,12 +210,23 @@ func whyText(_ report: WhyReport, outage: OutageHeadline? = nil, on canvas: Canv
   return lines.joined(separator: "\n") + "\n"
 }
 
-/// One event on one line; its message names the group.
-func eventText(_ event: EventRecord, on canvas: Canvas) -> String {
+/// One event, which has one line in a pipe; its message names the group.
+func eventText(_ event: EventRecord, at now: Timestamp = .now, on canvas: Canvas) -> String {
   let level = event.level.rawValue
-  let head = "\(event.time)  \(level)\(String(repeating: " ", count: max(7 - level.count, 0)))  "
-  let message = canvas.width.map { TextTable.cut(event.message, to: max($0 - head.count, 8)) } ?? event.message
-  return canvas.paint(head, .faint) + canvas.paint(message, event.level.style) + "\n"
+  let head = "\(canvas.stamp(event.time, at: now))  \(level)\(String(repeating: " ", count: max(7 - level.count, 0)))  "
+  let line: String = canvas.paint(head, .faint) + canvas.paint(event.plainMessage, event.level.style)
+  let lines: [String]? = canvas.width.map {
+    brokenLines(line, within: $0, indent: head.count + 32 <= $0 ? head.count : 2)
+  }
+  return (lines?.joined(separator: "\n") ?? line) + "\n"
+}
+
+extension Canvas {
+  /// A terminal has no room to spare for today's date.
+  fileprivate func stamp(_ time: Timestamp, at now: Timestamp) -> String {
+    let today: String = "\(now.description.prefix { $0 != "T" })T"
+    return width == nil ? time.description : String(time.description.trimmingPrefix(today))
+  }
 }
 
 func handoverText(_ report: HandoverReport) -> String {

@@ -30,7 +30,7 @@ struct PastStanding: Equatable {
       return "No data for \(group) at \(time): the journal does not reach back that far."
     }
     let reason = (last.transition?.reason).map { ": \($0)" } ?? ""
-    let role = state == .master || state == .backup ? "\(state) of" : "in \(state) state in"
+    let role = state == .master ? "master of" : state == .backup ? "standby of" : "in \(state) state in"
     return "At \(time), this node had been \(role) \(group) for \((time - last.time).readable)\(reason)."
   }
 }

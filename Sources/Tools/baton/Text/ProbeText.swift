@@ -26,7 +26,7 @@ func probesText(_ report: ProbesReport, on canvas: Canvas) -> String {
   var blocks = [table.lines(on: canvas)]
   let others = nodesTable(report)
   if !others.isEmpty { blocks.append(others.lines(on: canvas)) }
-  return blocks.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
+  return paragraphs(blocks)
 }
 
 /// Adds what this node finds of the service on the node of the last row.

@@ -6,29 +6,49 @@ import Control
 
 /// The text of a whole status. Without `verbose`, details appear only where they are unusual.
 func statusText(_ report: StatusReport, headline: Headline? = nil, verbose: Bool = false, on canvas: Canvas) -> String {
-  let top: [String] = opening(report, headline ?? Headline(report), verbose: verbose, canvas)
-  var blocks = [top, nodeTable(report, verbose: verbose).lines(on: canvas)]
-  if !report.groups.isEmpty { blocks.append(groupTable(report, verbose: verbose).lines(on: canvas)) }
-  if report.bgp != nil { blocks.append(sessionTable(report, verbose: verbose).lines(on: canvas)) }
-  let probes = probeTable(report.groups, at: report.time, namesGroup: true, verbose: verbose)
-  if !probes.isEmpty, !report.isOfWitness { blocks.append(probes.lines(on: canvas)) }
-  let peers: Table = peerTable(report, verbose: verbose)
-  if !peers.isEmpty { blocks.append(peers.lines(on: canvas)) }
+  let headline: Headline = headline ?? Headline(report)
+  let explains: Bool = verbose || headline.severity > .notice
+  let only: GroupReport? = verbose ? nil : report.onlyGroup
+  var tables: [Table] = verbose ? [] : [hostTable(report, group: only, explains: explains)]
+  if verbose || report.hasUnusualPaths { tables.append(nodeTable(report, verbose: verbose)) }
+  if only == nil { tables.append(groupTable(report, verbose: verbose, explains: explains)) }
+  tables.append(sessionTable(report, verbose: verbose))
+  if !report.isOfWitness, verbose || report.groups.contains(where: { $0.probes.contains(where: \.isUnusual) }) {
+    tables.append(probeTable(report.groups, at: report.time, namesGroup: true, verbose: verbose))
+  }
+  if only == nil { tables.append(peerTable(report, verbose: verbose)) }
+  let blocks: [[String]] = tables.filter { !$0.isEmpty }.map { $0.lines(on: canvas) }
+  let notes: [String] = notices(among: headline.findings, of: report, verbose: verbose, \.line)
+  let hosts: [String] = caption(report, verbose: verbose, canvas) + (blocks.first ?? [])
+  let last: [String] = notes + rejections(report, verbose: verbose, canvas)
+  return paragraphs([opening(report, headline, canvas), hosts] + Array(blocks.dropFirst()) + [last])
+}
+
+/// The findings that need no action, which stand below the tables.
+func notices(among findings: [Finding], of report: StatusReport, verbose: Bool, _ text: (Finding) -> String) -> [String]
+{
+  let all: [Finding] = findings.filter { $0.severity == .notice }
+  guard !verbose else { return all.map(text) }
+  return all.filter { !$0.isAboutStall }.map(text) + [report.stallNote].compactMap(\.self)
+}
+
+extension ProbeReport {
+  fileprivate var isUnusual: Bool {
+    verdict != .passing || caveat != nil || heldDownUntil != nil
+      || peers?.found.contains { $0.outcome != .passed } == true
+  }
+}
+
+private func rejections(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -> [String] {
   // Every restart of a peer causes a few of these.
   let routine: Set<String> = ["replayed", "unknownLife"]
   let rejected = report.rejectedDatagrams.filter { $0.value > 0 && (verbose || !routine.contains($0.key)) }.sorted {
     $0.key < $1.key
   }
-  if !rejected.isEmpty {
-    let list = rejected.map { "\($0.value) \(rejectionNames[$0.key] ?? $0.key)" }.joined(separator: ", ")
-    blocks.append([
-      canvas.paint(
-        "rejected datagrams \(report.sinceStart): \(list)",
-        rejected.allSatisfy { routine.contains($0.key) } ? .faint : .warning
-      )
-    ])
-  }
-  return blocks.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
+  guard !rejected.isEmpty else { return [] }
+  let list = rejected.map { "\($0.value) \(rejectionNames[$0.key] ?? $0.key)" }.joined(separator: ", ")
+  let style: Style = rejected.allSatisfy { routine.contains($0.key) } ? .faint : .warning
+  return [canvas.paint("rejected datagrams \(report.sinceStart): \(list)", style)]
 }
 
 /// The causes whose JSON keys do not read as words.
@@ -37,7 +57,16 @@ private let rejectionNames: [String: String] = [
   "version": "unsupported version", "foreign": "not Baton's", "dropped": "dropped by the kernel",
 ]
 
-private func opening(_ report: StatusReport, _ headline: Headline, verbose: Bool, _ canvas: Canvas) -> [String] {
+/// The answer, and all that needs attention.
+private func opening(_ report: StatusReport, _ headline: Headline, _ canvas: Canvas) -> [String] {
+  let style: Style = headline.severity == .notice ? .good : headline.severity.style
+  let warnings: [Finding] = headline.findings.filter { $0.severity > .notice }
+  return headline.lines.map { canvas.paint($0, style) } + report.groups.obstacleLines
+    + warnings.map { canvas.paint($0.line, $0.style) }
+}
+
+/// Says whose view the tables show.
+private func caption(_ report: StatusReport, verbose: Bool, _ canvas: Canvas) -> [String] {
   let interval = Duration.nanoseconds(Int64(report.intervalMilliseconds * 1_000_000)).readable
   let uptime = Duration.milliseconds(report.uptimeMilliseconds).readable
   let details: String = verbose ? ", heartbeat interval \(interval)\(report.realtime ? ", real-time" : "")" : ""
@@ -45,8 +74,6 @@ private func opening(_ report: StatusReport, _ headline: Headline, verbose: Bool
     "\(canvas.paint(report.cluster, .title)) as seen from \(canvas.paint(report.node, .title))"
       + canvas.paint(" (Baton \(report.version), uptime \(uptime)\(details))", .faint)
   ]
-  lines += headline.lines.map { canvas.paint($0, headline.severity == .notice ? .good : headline.severity.style) }
-  lines += report.groups.obstacleLines
   if report.isOfWitness {
     lines.append(canvas.paint("witness: votes, but holds no VIPs", .faint))
   } else if verbose {
@@ -58,8 +85,7 @@ private func opening(_ report: StatusReport, _ headline: Headline, verbose: Bool
     ]
     lines.append(canvas.paint("lease: " + facts.compactMap(\.self).joined(separator: ", "), .faint))
   }
-  // Findings stay out of the tables, where a narrow terminal would cut off the remedy at their end.
-  return lines + headline.findings.map { canvas.paint($0.line, $0.style) }
+  return lines
 }
 
 extension Finding {
@@ -118,7 +144,7 @@ private func nodeTable(_ report: StatusReport, verbose: Bool) -> Table {
   return table
 }
 
-private func stateCell(_ node: NodeReport) -> Cell {
+func stateCell(_ node: NodeReport) -> Cell {
   var cell: Cell = livenessCell(node)
   if node.role == .witness { cell.text += ", witness" }
   return cell
@@ -152,7 +178,7 @@ private func lossCell(_ percent: Double?) -> Cell {
   return Cell(text, tenths == 0 ? .plain : tenths < 200 ? .warning : .bad)
 }
 
-private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
+private func groupTable(_ report: StatusReport, verbose: Bool, explains: Bool) -> Table {
   var table = Table("GROUP", "MASTER", "STANDBY", "VIP", ">TERM", "LOCAL", "PRIORITY", "FOR", "SAFETY")
   if !verbose {
     table.hide("TERM", "SAFETY")
@@ -174,17 +200,26 @@ private func groupTable(_ report: StatusReport, verbose: Bool) -> Table {
       safety
     )
     for address in addresses.dropFirst() { table.add(.empty, .empty, .empty, Cell(address)) }
-    // No reason is shown for serving an anycast group, since that is the normal state.
-    if !group.reason.isEmpty, !group.isOnlyVotedFor, group.otherRole(of: report.node) == nil,
-      !(group.isAnycast && group.state == .master)
-    {
-      table.note("↳ \(group.reason)")
-    }
+    if explains { addReason(for: group, in: report, to: &table) }
     if verbose, let note = group.lastServedNote(at: report.time, \.readable) { table.note("↳ \(note)") }
-    for note in group.moveNotes { table.note("↳ \(note)") }
-    if let note = group.providerNote(on: report.node) { table.note("↳ \(note)") }
+    addMoves(of: group, in: report, to: &table)
   }
   return table
+}
+
+/// Adds the reason for the reporting node's state.
+func addReason(for group: GroupReport, in report: StatusReport, to table: inout Table) {
+  // No reason is shown for serving an anycast group, since that is the normal state.
+  guard !group.reason.isEmpty, !group.isOnlyVotedFor, group.otherRole(of: report.node) == nil,
+    !(group.isAnycast && group.state == .master)
+  else { return }
+  table.note("↳ \(report.plain(group.reason, about: group))")
+}
+
+/// Adds the moves that are under way or held back, and the state of the cloud.
+func addMoves(of group: GroupReport, in report: StatusReport, to table: inout Table) {
+  for note in group.moveNotes { table.note("↳ \(note)") }
+  if let note = group.providerNote(on: report.node) { table.note("↳ \(note)") }
 }
 
 private func roleCells(_ group: GroupReport) -> (master: Cell, standby: Cell, safety: Cell) {
@@ -199,16 +234,17 @@ private func roleCells(_ group: GroupReport) -> (master: Cell, standby: Cell, sa
 }
 
 func stateCell(_ state: GroupReport.State, of node: String, in group: GroupReport) -> Cell {
-  Cell(group.word(for: state, of: node), stateCell(state).style)
+  Cell(group.role(for: state, of: node), state.style)
 }
 
-func stateCell(_ state: GroupReport.State) -> Cell {
-  switch state {
-  case .initial: Cell("init", .faint)
-  case .backup: Cell("backup")
-  case .master: Cell("master", .good)
-  case .fault: Cell("fault", .bad)
-  case .witness: Cell("witness")
+extension GroupReport.State {
+  fileprivate var style: Style {
+    switch self {
+    case .initial: .faint
+    case .backup, .witness: .plain
+    case .master: .good
+    case .fault: .bad
+    }
   }
 }
 

@@ -1,4 +1,4 @@
-// Text for people: styles that become ANSI escapes on a terminal and nothing in a pipe, and tables that line up.
+// Text for people: styles that become ANSI escapes on a terminal and nothing in a pipe, and lines that fit.
 
 import Base
 
@@ -52,88 +52,28 @@ struct Canvas: Equatable {
 }
 
 extension Canvas {
-  /// The same for text that has escapes in it, which take no room. A style that was begun is ended.
-  static func cut(painted text: some StringProtocol, to columns: Int) -> String {
-    var (result, shown, isEscape, isCut) = ("", 0, false, false)
-    let total = text.reduce(into: (count: 0, isEscape: false)) { state, character in
-      if character == "\u{1b}" { state.isEscape = true }
-      if !state.isEscape { state.count += 1 }
-      if state.isEscape, character == "m" { state.isEscape = false }
-    }.count
-    guard total > columns else { return String(text) }
-    for character in text {
-      if character == "\u{1b}" { isEscape = true }
-      if isEscape {
-        result.append(character)
-        if character == "m" { isEscape = false }
-      } else if shown < columns - 1 {
-        result.append(character)
-        shown += 1
-      } else if !isCut {
-        result += "…"
-        isCut = true
-      }
-    }
-    return result
+  /// The text with each line broken to the width. A line continues below its own text, past a label or an arrow.
+  func wrap(_ text: String) -> String {
+    guard let width else { return text }
+    return text.split(separator: "\n", omittingEmptySubsequences: false).flatMap { (line: Substring) -> [String] in
+      let shown: String = unpainted(line)
+      guard shown.count > width else { return [String(line)] }
+      return brokenLines(String(line), within: width, indent: min(Self.indent(of: shown), width / 2))
+    }.joined(separator: "\n")
   }
+
+  private static func indent(of line: String) -> Int {
+    let longestLabel: Int = 13
+    let start = [Character](line.prefix(longestLabel))
+    let labelEnd: Int? = start.indices.dropFirst().last { start[$0] == " " && " ↳→".contains(start[$0 - 1]) }
+    return max((labelEnd ?? 1) + 1, line.prefix { $0 == " " }.count)
+  }
+
+  /// The canvas for text that will be indented.
+  func narrowed(by columns: Int) -> Canvas { Canvas(isColoured: isColoured, width: width.map { $0 - columns }) }
 }
 
-/// A piece of text in a table.
-struct Cell {
-  var text: String
-  var style = Style.plain
-
-  init(_ text: String, _ style: Style = .plain) {
-    self.text = printable(text)
-    self.style = style
-  }
-
-  /// Stands for "nothing known": a dash reads better than a hole.
-  static let none = Cell("-", .faint)
-  static let empty = Cell("")
-}
-
-/// A `TextTable` with styles and notes. A narrow terminal cuts the last column, so what matters least stands last.
-struct Table {
-  private var table: TextTable
-  /// By row and column; the heading is row 0.
-  private var styles: [[Style]]
-  private var notes: [Int: [Cell]] = [:]
-
-  /// A table with these columns; titles that begin with `>` are right-aligned.
-  init(_ titles: String...) {
-    table = TextTable(
-      header: titles.map { $0.hasPrefix(">") ? String($0.dropFirst()) : $0 },
-      rightAligned: Set(titles.indices.filter { titles[$0].hasPrefix(">") })
-    )
-    styles = [titles.map { _ in .faint }]
-  }
-
-  /// Whether there are no rows.
-  var isEmpty: Bool { styles.count == 1 && notes.isEmpty }
-
-  /// Adds a row; missing cells at its end stay empty.
-  mutating func add(_ cells: Cell...) {
-    table.add(cells.map(\.text))
-    styles.append(cells.map(\.style))
-  }
-
-  /// Leaves out the columns with these titles.
-  mutating func hide(_ titles: String...) { table.hide(titles) }
-
-  /// Adds a remark about the row above, on a line of its own that no column is widened for.
-  mutating func note(_ text: String, _ style: Style = .faint) {
-    notes[styles.count - 1, default: []].append(Cell(text, style))
-  }
-
-  /// The table's lines, without trailing blanks.
-  func lines(on canvas: Canvas) -> [String] {
-    let lines: [String] = table.lines(within: canvas.width) { canvas.paint($0, styles[$1][$2]) }
-    return lines.enumerated().flatMap { row, line in
-      [line]
-        + notes[row, default: []].map { note in
-          "  " + canvas.paint(canvas.width.map { TextTable.cut(note.text, to: $0 - 2) } ?? note.text, note.style)
-        }
-    }
-  }
+/// Blocks of lines as one text, with an empty line between those that have any.
+func paragraphs(_ blocks: [[String]]) -> String {
+  blocks.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }.joined(separator: "\n")
 }

@@ -29,6 +29,10 @@ enum Terminal {
     write(canvas.printable(painted: text), to: STDOUT_FILENO)
   }
 
+  /// Like `write`, for sentences and tables, which are broken to the width of a terminal. What a program reads or a
+  /// user pastes as a whole goes through `write`.
+  static func say(_ text: String) { write(canvas.wrap(text)) }
+
   /// Writes a complaint and what to do about it to standard error.
   static func complain(_ message: String, hint: String? = nil) {
     complain(["baton: \(message)"] + (hint.map { ["hint: \($0)"] } ?? []))
@@ -77,17 +81,27 @@ enum Screen {
     _ = Glibc.write(STDOUT_FILENO, sequence.utf8Start, sequence.utf8CodeUnitCount)
   }
 
-  /// Shows `text` from the top, as much of it as fits.
+  /// Shows `text`, which ends with a line end, from the top: as many of its lines as fit.
   static func show(_ text: String) {
-    var lines = Terminal.canvas.printable(painted: text).split(separator: "\n", omittingEmptySubsequences: false)
-    if let rows = Terminal.size?.rows, lines.count > rows {
-      let hidden = lines.count - rows + 1
-      lines = lines.prefix(rows - 1) + ["… \(hidden) more lines"]
+    let canvas: Canvas = Terminal.canvas
+    let (rows, columns): (Int, Int) = Terminal.size ?? (.max, .max)
+    let lines: [Substring] = canvas.printable(painted: canvas.wrap(text)).split(
+      separator: "\n",
+      omittingEmptySubsequences: false
+    )
+    var (picture, used): (String, Int) = ("\u{1b}[H", 0)
+    for (index, line) in lines.dropLast().enumerated() {
+      // The terminal continues a word that is longer than a row in the next one.
+      let length: Int = unpainted(line).count
+      used += max(length - 1, 0) / columns + 1
+      guard used < rows else {
+        picture += "\u{1b}[0m… \(lines.count - 1 - index) more lines"
+        break
+      }
+      // In a full row the cursor rests on the last character, which erasing would take away.
+      picture += line + (length > 0 && length % columns == 0 ? "\r\n" : "\u{1b}[K\r\n")
     }
-    // A line that is too long would go on in the next one, and push the first ones out.
-    let width = Terminal.size?.columns ?? .max
-    let shown = lines.map { Canvas.cut(painted: $0, to: width) }
-    Terminal.write("\u{1b}[H" + shown.joined(separator: "\u{1b}[K\r\n") + "\u{1b}[J", to: STDOUT_FILENO)
+    Terminal.write(picture + "\u{1b}[J", to: STDOUT_FILENO)
   }
 }
 

@@ -49,7 +49,7 @@ struct LastServedTests {
     var stats = Samples.stats
     stats.status.groups[0].nodes[1].lastServed = Samples.ago(.seconds(45))
     let note = stats.status.groups[0].lastServedNote(at: Samples.time, \.readable)
-    #expect(note == "last served: beta 45 s ago, gamma not on record")
+    #expect(note == "beta was last master 45 s ago; gamma has never been seen as master")
     let series = Metrics.text(stats).split(separator: "\n").filter { $0.hasPrefix("baton_group_last_served") }
     let ends = series.map { String($0.split(separator: ",")[2]) }
     #expect(ends == [#"node="alpha"} 1767323045.678"#, #"node="beta"} 1767323000.678"#])
