@@ -209,7 +209,8 @@ struct ResponseTests {
   @Test("unknown groups and nodes are answered with those there are")
   func unknownNames() {
     let group = Failure.unknownGroup("wbe", known: ["web", "database"])
-    #expect(group.description == "there is no group \"wbe\"\ngroups are: web, database")
+    #expect(group.description == "there is no group \"wbe\"\ndid you mean `web`?")
+    #expect(Failure.unknownGroup("mail", known: ["web", "database"]).hint == "groups are: web, database")
     #expect(Failure.unknownGroup("web", known: []).hint == "this cluster has no groups")
     #expect(Failure.unknownNode("c", known: ["a", "b"]).hint == "nodes are: a, b")
   }

@@ -34,6 +34,7 @@ struct EventTableTests {
       documented,
       records.map { [$0.kind.rawValue, $0.level.rawValue, $0.fields.keys.sorted().joined(separator: " ")] }
     )
+    #expect(Set(records.map(\.kind)) == Set(EventKind.known))
   }
 }
 

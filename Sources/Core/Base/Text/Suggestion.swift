@@ -21,6 +21,11 @@ package func didYouMean(_ word: String, among candidates: some Sequence<String>)
   nearest(to: word, among: candidates).map { "did you mean \(quoted($0))?" }
 }
 
+/// The hint for an unknown name: the nearest known one, or else a list such as "groups are: web, mail".
+package func choices(for word: String, among known: [String], _ plural: String) -> String {
+  didYouMean(word, among: known) ?? "\(plural) are: \(abridged(known, to: 50))"
+}
+
 /// How many insertions, deletions, replacements and swaps of neighbours turn `a` into `b`.
 func editDistance(_ a: [UInt8], _ b: [UInt8]) -> Int {
   var beforeLast: [Int] = []

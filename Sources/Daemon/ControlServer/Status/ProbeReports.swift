@@ -85,7 +85,10 @@ extension Snapshot {
     let found = all.filter { $0.specification.name == name }
     guard let first = found.first else {
       let known = all.map { "\($0.group)/\($0.specification.name)" }.joined(separator: ", ")
-      let hint = known.isEmpty ? "no probes are configured" : "probes are: \(known)"
+      let meant: String? = nearest(to: name, among: all.map(\.specification.name)).map { (near: String) -> String in
+        "did you mean \(quoted((group.map { $0 + "/" } ?? "") + near))?"
+      }
+      let hint = known.isEmpty ? "no probes are configured" : meant ?? "probes are: \(known)"
       throw Failure(.unknownProbe, "there is no probe \"\(name)\"", hint: hint)
     }
     guard found.count == 1 else {

@@ -49,12 +49,21 @@ package struct EventKind: OpenWord {
   package static let transition = Self(rawValue: "transition")
   package static let uncertain = Self(rawValue: "uncertain")
 
+  /// The kinds that this release writes. A journal of another release may have more.
+  package static let known: [EventKind] = [
+    .action, .addresses, .agent, .arbiter, .bgp, .blocked, .clock, .configuration, .conflict, .defect, .drain,
+    .draining, .drill, .followsVIP, .full, .group, .guardian, .handover, .hook, .kept, .lapse, .late, .lease, .link,
+    .maintenance, .master, .nearMiss, .outage, .path, .peer, .pending, .primary, .probe, .program, .promotion,
+    .provider, .recording, .reset, .rideThrough, .routes, .server, .service, .shortage, .start, .term, .timeout,
+    .transition, .uncertain,
+  ]
+
   package let rawValue: String
 
   package init(rawValue: String) { self.rawValue = rawValue }
 
   /// Parses a comma-separated list.
   package static func all(in list: String?) -> Set<EventKind> {
-    Set((list ?? "").split(separator: ",").map { EventKind(rawValue: String($0)) })
+    Set((list ?? "").split { $0 == "," || $0 == " " }.map { EventKind(rawValue: String($0)) })
   }
 }

@@ -2,6 +2,7 @@
 //
 //   {"status":{…},"version":1}    {"failure":{"code":"unknownGroup",…},"version":1}
 
+import Base
 import FoundationEssentials
 
 package enum Response: Hashable, Sendable {
@@ -165,15 +166,25 @@ package struct Failure: Error, Codable, Hashable, Sendable, CustomStringConverti
     hint: "run `baton keygen --action-token`, and name the file as `action-token-file` under `control`"
   )
 
-  /// The failure for an unknown group, which lists the known ones.
+  /// The failure for an unknown group, which suggests known ones.
   package static func unknownGroup(_ name: String, known: [String]) -> Failure {
-    let list = known.isEmpty ? "this cluster has no groups" : "groups are: \(known.joined(separator: ", "))"
-    return Failure(.unknownGroup, "there is no group \"\(name)\"", hint: list)
+    let hint: String = known.isEmpty ? "this cluster has no groups" : choices(for: name, among: known, "groups")
+    return Failure(.unknownGroup, "there is no group \"\(name)\"", hint: hint)
   }
 
-  /// The failure for an unknown node, which lists the known ones.
+  /// The failure for an unknown node, which suggests known ones.
   package static func unknownNode(_ name: String, known: [String]) -> Failure {
-    Failure(.unknownNode, "there is no node \"\(name)\"", hint: "nodes are: \(known.joined(separator: ", "))")
+    Failure(.unknownNode, "there is no node \"\(name)\"", hint: choices(for: name, among: known, "nodes"))
+  }
+
+  /// The failure for an unknown kind of event.
+  package static func unknownKind(_ kind: EventKind) -> Failure {
+    let isMove: Bool = nearest(to: kind.rawValue, among: ["failover", "failback", "takeover", "switchover"]) != nil
+    let hint: String =
+      isMove
+      ? "a change of master shows in the kinds `transition,master,outage`"
+      : choices(for: kind.rawValue, among: EventKind.known.map(\.rawValue), "kinds")
+    return Failure(.badRequest, "there is no kind of event \"\(kind)\"", hint: hint)
   }
 }
 

@@ -37,8 +37,8 @@ struct DrillPlanner {
 
   func plan() throws(RolloutError) -> DrillPlan {
     if let name = options.group, !groups.contains(where: { $0.name == name }) {
-      let known: String = abridged(groups.map(\.name), to: 8)
-      throw RolloutError(.failed, "there is no group \(quoted(name))", hint: "the groups are \(known)")
+      let hint: String = choices(for: name, among: groups.map(\.name), "the groups")
+      throw RolloutError(.failed, "there is no group \(quoted(name))", hint: hint)
     }
     let problems: [String] = view.problems(among: nodes)
     guard problems.isEmpty else {

@@ -71,7 +71,8 @@ final class Fleet {
   private func checkNames(in target: ClusterFile) throws(RolloutError) {
     let known: Set<String> = target.names.union(byNode.keys).union(lost)
     if let unknown = options.named.union(options.skipped).subtracting(known).min() {
-      throw RolloutError(.failed, "there is no node \(quoted(unknown))", hint: "the nodes are \(listed(known))")
+      let hint: String = choices(for: unknown, among: known.sorted(), "the nodes")
+      throw RolloutError(.failed, "there is no node \(quoted(unknown))", hint: hint)
     }
     guard !byNode.isEmpty else { throw RolloutError(.failed, "--skip leaves no node") }
   }

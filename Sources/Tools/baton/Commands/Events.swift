@@ -58,6 +58,7 @@ struct Events: ParsableCommand {
 
   func run() throws {
     var filter = EventFilter(group: group, kinds: EventKind.all(in: kind), node: node)
+    try daemon.askProcess { (client) throws(ControlError) in try client.checkNames(in: filter) }
     var sequence: UInt64?
     var most = ControlProtocol.defaultEventLimit
     switch since {

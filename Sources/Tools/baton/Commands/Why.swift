@@ -46,6 +46,7 @@ struct Why: ParsableCommand {
 
   private func explainPast(_ time: Timestamp, _ client: ControlClient) throws(ControlError) {
     let events = try client.events(limit: 40, matching: EventFilter(group: group, until: time))
+    if events.isEmpty { try client.checkNames(in: EventFilter(group: group)) }
     if json {
       for event in events { try printJSON(event, pretty: false) }
       return

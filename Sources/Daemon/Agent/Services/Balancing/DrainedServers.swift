@@ -80,10 +80,11 @@ extension BalancedGroups {
     let found = names.filter { $0.service == request.service && (request.group ?? $0.group) == $0.group }
     guard let name = found.first, let service = service(name) else {
       let known = names.prefix(20).map(\.description).joined(separator: ", ")
+      let meant: String? = didYouMean(request.service, among: names.map(\.service).filter { $0 != request.service })
       throw Failure(
         .unknownService,
         "there is no virtual service \"\(request.group.map { "\($0)/" } ?? "")\(request.service)\" on this host",
-        hint: known.isEmpty ? "no `services` are configured" : "services are: \(known)"
+        hint: known.isEmpty ? "no `services` are configured" : meant ?? "services are: \(known)"
       )
     }
     guard found.count == 1 else {
