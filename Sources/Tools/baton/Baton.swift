@@ -46,13 +46,17 @@ struct Baton: ParsableCommand {
   )
 
   static func main() {
+    let arguments: [String] = Moment.joined(in: Array(CommandLine.arguments.dropFirst()))
     do {
-      let arguments = [String](CommandLine.arguments.dropFirst())
       var command: any ParsableCommand = try parseAsRoot(arguments)
       for warning in RepeatedOptions.warnings(for: type(of: command), in: arguments) { Terminal.complain(warning) }
       try command.run()
     } catch {
-      Self.exit(withError: error)
+      guard exitCode(for: error) == .validationFailure, let slip = Mistyped.word(in: arguments) else {
+        Self.exit(withError: error)
+      }
+      Terminal.complain(slip.message, hint: slip.suggestion)
+      Self.exit(withError: ExitCode.validationFailure)
     }
   }
 }

@@ -30,7 +30,7 @@ struct Events: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Only events since this time (90s, 30m, 2h, 1d, 2030-01-31T02:14:00Z) or after this sequence number.",
+      "Only events after this sequence number, or since this time: \(Moment.forms).",
       valueName: "time"
     )
   )

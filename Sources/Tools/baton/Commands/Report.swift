@@ -23,7 +23,7 @@ struct Report: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Start of the period: 2h, 1d or 90d ago, or 2030-01-31T02:14:00Z. Default: 30d.",
+      "Start of the period: \(Moment.forms). Default: 30d.",
       valueName: "time"
     )
   )

@@ -19,7 +19,7 @@ struct Why: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Explain the state at this time: 90s, 30m, 2h, 1d ago, or 2030-01-31T02:14:00Z.",
+      "Explain the state at this time: \(Moment.forms).",
       valueName: "time"
     )
   )

@@ -2,19 +2,78 @@
 
 import ArgumentParser
 import Control
+import FoundationEssentials
 
-/// A moment that is over: `2030-01-31T02:14:00Z`, or `2h` for two hours ago.
+/// A moment that is over: an ISO 8601 date or time, or `2h` and `2 hours ago`.
 struct Moment: ExpressibleByArgument, Equatable {
   let time: Timestamp
 
+  /// The forms, for the help of an option. A usage error repeats that help.
+  static let forms: String = "30m, 2h ago, 1d, 2030-01-31, 2030-01-31T02:14 (UTC) or 2030-01-31T03:14:00+01:00"
+
+  private static let units: [Substring: String] = [
+    "sec": "s", "second": "s", "min": "m", "minute": "m", "hour": "h", "day": "d",
+  ]
+
   init?(argument: String) {
-    if let time = Timestamp(argument) {
-      self.time = time
-    } else if let span = Span(argument: argument) {
-      time = .now + .seconds(-span.seconds)
-    } else {
+    guard let time: Timestamp = Self.absolute(argument.uppercased()) ?? Self.relative(argument) else { return nil }
+    self.time = time
+  }
+
+  private static func relative(_ text: String) -> Timestamp? {
+    var words: [Substring] = text.split(separator: " ")
+    if words.last == "ago" { words.removeLast() }
+    let parts: [String] = words.map { (word: Substring) -> String in
+      let unit: Substring = word.drop(while: \.isNumber)
+      let letter: String? = units[unit.hasSuffix("s") ? unit.dropLast() : unit]
+      return String(word.dropLast(unit.count)) + (letter ?? String(unit))
+    }
+    // Without a unit between them, two numbers would merge into one.
+    guard !zip(parts, parts.dropFirst()).contains(where: { $0.last?.isNumber == true && $1.first?.isNumber == true })
+    else { return nil }
+    return Span(argument: parts.joined()).map { .now + .seconds(-$0.seconds) }
+  }
+
+  /// A time without an offset is in UTC, like those that Baton prints.
+  private static func absolute(_ text: String) -> Timestamp? {
+    let rest: Substring = text.dropFirst(11)
+    let clock: Substring = rest.prefix { $0.isNumber || ":.,".contains($0) }
+    guard ["", "T", " "].contains(text.dropFirst(10).prefix(1)), [0, 5].contains(clock.count) || clock.count >= 8 else {
       return nil
     }
+    let full: String = "\(text.prefix(10))T\(clock.replacing(",", with: "."))\("00:00:00".dropFirst(clock.count))"
+    // Foundation takes February 30 for a day in March.
+    guard let local = Timestamp(full + "Z"), local.description.hasPrefix(full.prefix(19)) else { return nil }
+    return offset(rest.dropFirst(clock.count).drop { $0 == " " }).map { local + (.zero - $0) }
+  }
+
+  private static func offset(_ zone: Substring) -> Duration? {
+    if ["", "Z", "UTC"].contains(zone) { return .zero }
+    // Foundation ignores what follows an offset.
+    let shape = String(zone.map { $0.isNumber ? "0" : $0 == "-" ? "+" : $0 })
+    guard ["+00", "+0000", "+00:00"].contains(shape),
+      let epoch = try? Date.ISO8601FormatStyle().parse("1970-01-01T00:00:00\(zone)")
+    else { return nil }
+    return .seconds(-epoch.timeIntervalSince1970)
+  }
+}
+
+extension Moment {
+  /// A command line in which each time is one argument, so that `--since 2h ago` needs no quotes.
+  static func joined(in arguments: [String]) -> [String] {
+    var result: [String] = []
+    var rest: ArraySlice<String> = arguments[...]
+    while let word: String = rest.first {
+      let hasOption: Bool = word.hasPrefix("--since=") || word.hasPrefix("--at=")
+      let isTime: Bool = hasOption || result.last == "--since" || result.last == "--at"
+      let start: Int = hasOption ? word.prefix { $0 != "=" }.count + 1 : 0
+      let length: Int? = (2...5).last { (count: Int) -> Bool in
+        isTime && Moment(argument: String(rest.prefix(count).joined(separator: " ").dropFirst(start))) != nil
+      }
+      result.append(rest.prefix(length ?? 1).joined(separator: " "))
+      rest = rest.dropFirst(length ?? 1)
+    }
+    return result
   }
 }
 
