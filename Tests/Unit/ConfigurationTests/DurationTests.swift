@@ -6,7 +6,7 @@ import Testing
 @Test(arguments: [
   ("100ms", Duration.milliseconds(100)), ("5s", .seconds(5)), ("1m", .seconds(60)), ("1h", .seconds(3600)),
   ("250us", .microseconds(250)), ("0s", .zero), ("1.5s", .milliseconds(1500)), ("0.5us", .nanoseconds(500)),
-  ("0.25h", .seconds(900)),
+  ("0.25h", .seconds(900)), ("1m30s", .seconds(90)), ("1h0.5s20ms", .milliseconds(3_600_520)),
 ])
 func `durations are read with their unit`(text: String, duration: Duration) throws {
   #expect(try DurationText.parse(text) == duration)
@@ -16,7 +16,7 @@ func `durations are read with their unit`(text: String, duration: Duration) thro
   ("100", "write `100ms` or `100s`"), ("0", "write `0s`"), ("1.5", "write `1.5s`"), ("5 s", "write `5s`"),
   ("5sec", "write `5s`"), ("10min", "write `10m`"), ("5S", "write `5s`"), ("2 hours", "write `2h`"),
   ("10µs", "write `10us`"), ("5x", "the units are `us`, `ms`, `s`, `m` and `h`, as in `100ms`"),
-  ("1m30s", "the units are `us`, `ms`, `s`, `m` and `h`, as in `100ms`"),
+  ("1m 30s", "write `1m30s`"), ("30s1m", "the units are `us`, `ms`, `s`, `m` and `h`, as in `100ms`"),
   ("", "write, for example, `100ms` or `5s`"), ("s", "write, for example, `100ms` or `5s`"),
   ("-5s", "write, for example, `100ms` or `5s`"), ("1.2.3s", "write, for example, `100ms` or `5s`"),
   ("٣s", "write, for example, `100ms` or `5s`"), (".5s", "write, for example, `100ms` or `5s`"),
@@ -26,7 +26,9 @@ func `a text that is no duration is answered with how to write one`(text: String
   #expect(error?.suggestion == way)
 }
 
-@Test(arguments: ["9999999999999999999s", "9223372036854775807s", "3000000h", "0.0001us", "1.0000000001s"])
+@Test(arguments: [
+  "9999999999999999999s", "9223372036854775807s", "3000000h", "2562047h59m", "0.0001us", "1.0000000001s",
+])
 func `durations that 64 bits of nanoseconds cannot hold are refused`(text: String) {
   #expect(throws: UnreadableText.self) { try DurationText.parse(text) }
 }

@@ -1,5 +1,5 @@
-// Durations as operators write them: a number and a unit, such as `100ms` or `1.5s`. A bare number is refused, because
-// nobody remembers whether it would be seconds or milliseconds.
+// Durations as operators write them: a number and a unit, such as `100ms`, `1.5s` or `1m30s`. A bare number is refused,
+// because nobody remembers whether it would be seconds or milliseconds.
 
 /// Durations in configuration files and on the command line.
 package enum DurationText {
@@ -15,7 +15,8 @@ package enum DurationText {
     "millisecond": "ms", "usec": "us", "µs": "us", "μs": "us", "microseconds": "us",
   ]
 
-  /// Reads a duration: digits, at most one decimal point, and a unit of `us`, `ms`, `s`, `m` or `h`.
+  /// Reads a duration: digits, at most one decimal point, and a unit of `us`, `ms`, `s`, `m` or `h`. Several such
+  /// parts add up, if the larger units come first.
   ///
   /// - Parameter range: The durations that an error may suggest.
   /// - Throws: What is wrong with the text and what to write. Durations beyond 292 years or finer than a nanosecond
@@ -28,10 +29,11 @@ package enum DurationText {
       let fitting: [String] = texts.filter { (try? parse($0)).map { range.contains($0) } ?? false }
       return fitting.isEmpty ? "write, for example, `\(example(in: range))`" : "\(start) \(alternatives(fitting))"
     }
+    if let duration = sum(text) { return duration }
     if let slip = NumberSlips.comma(in: text) { throw slip }
-    let number = text.prefix { ("0"..."9").contains($0) || $0 == "." }
+    let number = text.prefix(while: isOfNumber)
     let unitName = text.dropFirst(number.count)
-    guard let value = Decimal(number) else {
+    guard Decimal(number) != nil else {
       throw UnreadableText(
         "expected a duration, found \(quoted(text))",
         suggest("write, for example,", ["100ms", "5s"])
@@ -44,20 +46,34 @@ package enum DurationText {
       )
       throw UnreadableText("expected a duration, found \(quoted(text)), which has no unit", way)
     }
-    guard let unit = units.first(where: { $0.name == unitName }) else {
+    guard units.contains(where: { $0.name == unitName }) else {
       let bare = String(unitName.filter { $0 != " " }).lowercased()
-      let meant = otherNames[bare] ?? units.first { $0.name == bare }?.name
+      let meant =
+        otherNames[bare] ?? (units.contains { $0.name == bare } || sum("\(number)\(bare)") != nil ? bare : nil)
       throw UnreadableText(
         "expected a duration, found \(quoted(text))",
         meant.map { suggest("write", ["\(number)\($0)"]) }
           ?? "the units are `us`, `ms`, `s`, `m` and `h`, as in `\(range.map(example) ?? "100ms")`"
       )
     }
-    guard let nanoseconds = value.times(unit.nanoseconds) else {
-      throw UnreadableText("\(quoted(text)) is too long or too finely divided a duration")
-    }
-    return .nanoseconds(nanoseconds)
+    throw UnreadableText("\(quoted(text)) is too long or too finely divided a duration")
   }
+
+  /// The sum of the parts of a text; nil if anything is wrong with it.
+  private static func sum(_ text: String) -> Duration? {
+    var (rest, total, smaller): (Substring, Int64, Int) = (text[...], 0, 0)
+    repeat {
+      let number: Substring = rest.prefix(while: isOfNumber)
+      let name: Substring = rest[number.endIndex...].prefix { !isOfNumber($0) }
+      guard let unit: Int = units[smaller...].firstIndex(where: { $0.name == name }),
+        let part: Int64 = Decimal(number)?.times(units[unit].nanoseconds), part <= .max - total
+      else { return nil }
+      (rest, total, smaller) = (rest[name.endIndex...], total + part, unit + 1)
+    } while !rest.isEmpty
+    return .nanoseconds(total)
+  }
+
+  private static func isOfNumber(_ character: Character) -> Bool { ("0"..."9").contains(character) || character == "." }
 
   /// A second, or the nearest duration in a range.
   package static func example(in range: ClosedRange<Duration>) -> String {

@@ -52,13 +52,15 @@ package enum AddressText {
     return address
   }
 
-  /// A virtual address, `ADDRESS/PREFIX` or `ADDRESS/PREFIX on INTERFACE`.
+  /// A virtual address, `ADDRESS/PREFIX` or `ADDRESS/PREFIX on INTERFACE`. As for ip(8), `dev` does for `on`.
   package static func virtualAddress(_ text: String) throws(UnreadableText) -> (IPAddress, Int, interface: String?) {
     let words = text.split(separator: " ")
-    guard words.count == 1 || words.count == 3 && words[1] == "on" else {
+    guard words.count == 1 || words.count == 3 && ["on", "dev"].contains(words[1]) else {
       throw UnreadableText(
         "expected a virtual address, found \(quoted(text))",
-        "write, for example, `192.0.2.10/24 on eth0`"
+        words.contains("label")
+          ? "write, for example, `{ address: 192.0.2.10/24 on eth0, label: \"eth0:1\" }`"
+          : "write, for example, `192.0.2.10/24 on eth0`"
       )
     }
     let interface: String? = words.count == 3 ? try InterfaceName.check(String(words[2])) : nil

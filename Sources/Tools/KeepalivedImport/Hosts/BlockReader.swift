@@ -83,7 +83,9 @@ struct BlockReader {
   }
 
   static func seconds(_ text: String) -> Duration? {
-    try? DurationText.parse((text.hasPrefix(".") ? "0" : "") + text + "s")
+    // keepalived has no units, so `1m30` is not 90 s.
+    guard !text.drop(while: { !$0.isLetter }).contains(where: \.isNumber) else { return nil }
+    return try? DurationText.parse((text.hasPrefix(".") ? "0" : "") + text + "s")
   }
 
   /// The address of a host. A prefix length may follow, and means nothing.
