@@ -37,6 +37,14 @@ import Testing
     )
   }
 
+  @Test(arguments: [
+    ("[/bin/true, /bin/false]", true), ("[/bin/true, /bin/false now]", true), ("[/bin/sh, /bin/false]", false),
+    ("[/bin/true, /etc/passwd]", false), ("[/bin/true, /etc]", false), ("[/bin/true, -x, /bin/false]", false),
+  ])
+  func `a second program in a list is named as an argument`(hook: String, isNamed: Bool) throws {
+    #expect(try diagnostics(hook: hook).contains { $0.message.contains("as an argument") } == isNamed)
+  }
+
   @Test func `a group that may write is warned of`() throws {
     #expect(try diagnostics(hook: "/bin/true", mode: 0o660).map(\.severity) == [.warning])
   }

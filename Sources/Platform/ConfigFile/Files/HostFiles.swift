@@ -9,6 +9,12 @@ import System
 
 /// Checks the owners and permissions of the configuration, the secrets and the programs on this host.
 package enum HostFiles {
+  /// Programs that expect another as their argument, without a version as in `python3`.
+  private static let launchers: Set<Substring> = [
+    "sh", "ash", "bash", "dash", "ksh", "zsh", "python", "perl", "ruby", "php", "node", "lua", "env", "sudo", "doas",
+    "nice", "ionice", "nohup", "setsid", "chronic", "flock", "systemd-run", "systemd-cat", "pidof", "killall",
+  ]
+
   /// - Parameter path: The configuration's own file.
   /// - Returns: What is wrong: errors for what batond refuses, warnings for what it goes on with.
   package static func check(_ configuration: NodeConfiguration, at path: String) -> [Diagnostic] {
@@ -19,7 +25,7 @@ package enum HostFiles {
     diagnostics += configuration.bgpPasswordFiles.flatMap { check("the BGP password", at: $0) }
     var known = ExactSet()
     for program in configuration.programs where known.insert([program.user] + program.arguments) {
-      diagnostics += check(program)
+      diagnostics += check(program) + [secondProgram(of: program)].compactMap(\.self)
     }
     return diagnostics
   }
@@ -72,6 +78,22 @@ package enum HostFiles {
       diagnostics.append(Diagnostic(file: path, position: .wholeFile, severity: .warning, message: message))
     }
     return diagnostics
+  }
+
+  /// Other tools take a list of commands where Baton takes the words of one.
+  private static func secondProgram(of program: NamedProgram) -> Diagnostic? {
+    let paths: [String] = program.arguments.map { String($0.prefix { $0 != " " }) }
+    guard paths.count > 1, paths.allSatisfy({ $0.hasPrefix("/") }),
+      !launchers.contains(paths[0].split(separator: "/").last?.prefix { !$0.isNumber } ?? ""),
+      (try? PathWalk(to: paths[1]))?.places.last?.isExecutable == true
+    else { return nil }
+    return Diagnostic(
+      file: ProgramPath.shown(program.arguments[0]),
+      position: .wholeFile,
+      severity: .warning,
+      message: "\(program.role) runs only this program, and passes the second one to it as an argument",
+      suggestion: "to run both, write `[/bin/sh, -c, \"FIRST && SECOND\"]`"
+    )
   }
 
   private static func consequence(

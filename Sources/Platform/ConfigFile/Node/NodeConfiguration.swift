@@ -112,7 +112,11 @@ extension NodeConfiguration {
     network: LocalNetwork? = nil
   ) throws(ConfigurationErrors) -> NodeConfiguration {
     let diagnostics = DiagnosticCollector(file: fileName)
-    guard let draft = readDraft(bytes, diagnostics) else { throw diagnostics.publicWords.marking(diagnostics.errors) }
+    let draft: Draft? = readDraft(bytes, diagnostics)
+    if diagnostics.hasErrors, let refusal = KeepalivedHabits.refusal(of: bytes, named: fileName) {
+      throw ConfigurationErrors([refusal])
+    }
+    guard let draft else { throw diagnostics.publicWords.marking(diagnostics.errors) }
     let check = ConsistencyCheck(draft: draft, diagnostics: diagnostics, hostName: hostName, asNode: node, tick: tick)
     guard let here = check.check(),
       var configuration = ConfigurationBuilder(draft: draft, diagnostics: diagnostics, here: here).build()

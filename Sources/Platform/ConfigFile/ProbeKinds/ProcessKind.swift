@@ -6,9 +6,22 @@ import Health
 extension ProbeKind {
   static var process: ProbeKind {
     ProbeKind(key: "process", example: "process: nginx") { map in
-      map.optional("process", .process).map { .watch(.process(ProcessWatch($0.source))) }
+      guard let process: Located<ProcessWatch> = map.located("process", .process) else { return nil }
+      if case .name(let name, _) = process.value.source, let slip: UnreadableText = flaw(ofUnit: name) {
+        map.subject.diagnostics.holdWarning(at: process.position, slip)
+      }
+      return .watch(.process(ProcessWatch(process.value.source)))
     }
   }
+}
+
+/// The complaint about the name of a systemd unit in place of that of a process.
+private func flaw(ofUnit name: String) -> UnreadableText? {
+  guard name.hasSuffix(".service") || name.hasSuffix(".socket") else { return nil }
+  return UnreadableText(
+    "\(quoted(name)) is a systemd unit, but the probe looks for a process of that name",
+    "write the name that `ps -e -o comm` shows, or `process: { pidfile: PATH }`"
+  )
 }
 
 extension Reader where Value == ProcessWatch {
@@ -44,6 +57,7 @@ extension Reader where Value == String {
         )
       }
       guard text.utf8.count <= 15 else {
+        if let slip: UnreadableText = flaw(ofUnit: text) { throw slip }
         throw UnreadableText(
           "\(quoted(text)) is longer than 15 bytes, and the kernel keeps no more of a name",
           "write \(quoted(String(decoding: text.utf8.prefix(15), as: UTF8.self)))"

@@ -121,7 +121,11 @@ final class MappingReader {
     var misspelt: Set<String> = []
     for entry in unknown {
       let name: String = entry.key.value
-      let hint: String? = hints[name] ?? negation(entry, among: offered)
+      // `router_id` is a keyword of keepalived, but under `bgp` it is a misspelt `router-id`.
+      let isOwn: Bool = subject.diagnostics.isFull || offered.contains(name.replacing("_", with: "-"))
+      let counterpart: KeepalivedHabits.Counterpart? = isOwn ? nil : KeepalivedHabits.counterpart(of: name)
+      if let key: String = counterpart?.key { misspelt.insert(key) }
+      let hint: String? = hints[name] ?? negation(entry, among: offered) ?? counterpart?.advice
       let meant: String? = subject.diagnostics.isFull || hint != nil ? nil : nearest(to: name, among: absent)
       if let meant { misspelt.insert(meant) }
       let advice: String? = meant.map { "did you mean \(quoted($0))?" } ?? hint ?? Self.explanation(of: entry)

@@ -14,6 +14,18 @@ struct Subject {
     if case .unusable = node.content { return }
     diagnostics.error(at: node.position, "\(name): expected \(what), found \(node.found)", suggestion)
   }
+
+  /// The entries of a mapping; nil for any other node, which has been reported then.
+  fileprivate func entries(of node: YAMLNode, _ what: @autoclosure () -> String, example: String) -> [YAMLNode.Entry]? {
+    var advice: String = ""
+    switch node.content {
+    case .mapping(let entries): return MissingSpace.mend(entries, diagnostics)
+    case .scalar(let text) where MissingSpace(in: text) != nil: advice = "a key needs `:` and a space after it: "
+    default: break
+    }
+    expected(what(), found: node, advice + "write, for example, \(quoted(example))")
+    return nil
+  }
 }
 
 struct Reader<Value> {
@@ -110,8 +122,7 @@ extension Reader {
     _ value: @escaping (Located<String>) -> Reader<Item>
   ) -> Reader where Value == [Item] {
     Reader { node, subject in
-      guard case .mapping(let entries) = node.content else {
-        subject.expected("\(noun) names, each with its settings", found: node, "write, for example, \(quoted(example))")
+      guard let entries = subject.entries(of: node, "\(noun) names, each with its settings", example: example) else {
         return nil
       }
       if !count.contains(entries.count) {
@@ -145,10 +156,7 @@ extension Reader {
     _ body: @escaping (MappingReader) -> Value?
   ) -> Reader {
     Reader { node, subject in
-      guard case .mapping(let entries) = node.content else {
-        subject.expected(expected, found: node, "write, for example, \(quoted(example))")
-        return nil
-      }
+      guard let entries = subject.entries(of: node, expected, example: example) else { return nil }
       let mapping = MappingReader(entries: entries, position: node.position, subject: subject)
       let value = body(mapping)
       mapping.finish()

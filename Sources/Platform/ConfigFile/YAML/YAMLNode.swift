@@ -77,6 +77,9 @@ struct YAMLNode {
 extension PublicWords {
   /// A key without a value may be the rest of a value that a comma has cut off.
   mutating func add(keysOf entries: [YAMLNode.Entry]) {
-    for entry in entries where !entry.value.isEmpty && !entry.key.value.contains(" ") { add([entry.key.value]) }
+    for entry in entries where !entry.value.isEmpty && !entry.key.value.contains(" ") {
+      if case .unusable = entry.value.content { continue }
+      add([entry.key.value])
+    }
   }
 }

@@ -67,9 +67,29 @@ struct YAMLSyntaxError: Error {
           message: "a tab is used for indentation; YAML indents with spaces",
           suggestion: "replace it by two spaces"
         )
+      } else if problem == "could not find expected ':'", let error = Self.missingSpace(inLine: start.line, of: input) {
+        self = error
+      } else if problem.hasPrefix("mapping values"), let error = Self.missingSpace(inLine: position.line - 1, of: input)
+      {
+        self = error
       } else {
         self = Self.translate(problem, context, position, start)
       }
+    }
+  }
+
+  /// The error for a line that begins with `key:value`.
+  private static func missingSpace(inLine number: Int, of input: UnsafeBufferPointer<UInt8>) -> YAMLSyntaxError? {
+    let lines = input.split(separator: UInt8(ascii: "\n"), maxSplits: max(number, 0), omittingEmptySubsequences: false)
+    guard lines.indices.contains(number - 1) else { return nil }
+    let line = String(decoding: lines[number - 1], as: UTF8.self)
+    let text: Substring = line.drop { $0 == " " || $0 == "-" }
+    return MissingSpace(in: text).map {
+      YAMLSyntaxError(
+        position: SourcePosition(line: number, column: line.count - text.count + 1),
+        message: $0.message,
+        suggestion: $0.suggestion
+      )
     }
   }
 
@@ -88,6 +108,8 @@ struct YAMLSyntaxError: Error {
         )
       case "could not find expected ':'":
         ("the key that begins in line \(start.line) has no `:`", "write `key: value`")
+      case "found unexpected ':'":
+        ("a space is missing after this `:`", "add it, or put quotes around a text that contains the `:`")
       case "did not find expected key":
         (
           "this line fits neither the mapping that begins in line \(start.line) nor what is inside it",
