@@ -28,8 +28,16 @@ package struct Finding: Hashable, Sendable {
   package let text: String
   /// What to do; nil when the text says it or there is nothing to do.
   package let advice: String?
+  /// The script with whose quoted path the text begins. The report has one note for each script.
+  private(set) var script: String?
 
   package init(_ kind: Kind, at place: FileLine?, word: String? = nil, _ text: String, advice: String? = nil) {
     (self.kind, self.place, self.word, self.text, self.advice) = (kind, place, word, text, advice)
+  }
+
+  func about(script: String?) -> Finding {
+    var finding: Finding = self
+    finding.script = script
+    return finding
   }
 }

@@ -1,4 +1,4 @@
-// What `baton import` does with `--fast`, and the times with which its report ends.
+// What `baton import` does with `--fast`, and the times in its report.
 
 import ConfigFile
 import Testing
@@ -33,16 +33,16 @@ private let balanced = ", direct-return: true"
   (balanced, false, "costs about 2.7 s (keepalived: 3.1 s); `--fast` lists the obstacles to 0.2 s"),
   (balanced, true, "costs about 2.7 s (keepalived: 3.1 s), not 0.2 s: `--fast` has kept the timeout"),
 ])
-private func `the last line of an import names both times`(keys: String, fast: Bool, line: String) throws {
+private func `an import names both times`(keys: String, fast: Bool, line: String) throws {
   let speed = try speed([keys], fast: fast)
-  #expect(speed.lines.last?.contains(line) == true && speed.lines.allSatisfy { $0.count <= 100 })
+  #expect(speed.outageLine.contains(line) && (speed.notes + [speed.outageLine]).allSatisfy { $0.count <= 100 })
   #expect((speed.written.timeout == nil) == (fast && keys != balanced))
-  #expect(speed.lines.contains { $0.contains("promotes, mounts, or stops") } == (fast && keys == hooks))
+  #expect(speed.notes.contains { $0.contains("promotes, mounts, or stops") } == (fast && keys == hooks))
 }
 
 @Test func `one group without ride-through keeps the timeout, and each is named with its obstacle`() throws {
   let speed = try speed(["", hooks, ", preempt: false", balanced, balanced + hooks], fast: true)
-  let text = speed.lines.joined(separator: "\n")
+  let text = speed.notes.joined(separator: "\n")
   #expect(!speed.omitsTimeout)
   #expect(["g0", "g1", "g2"].filter { text.contains($0) } == [])
   #expect(text.contains("g3, g4: balanced connections"))
@@ -52,9 +52,9 @@ private func `the last line of an import names both times`(keys: String, fast: B
 
 @Test func `with VRRP its timers decide the outage`() throws {
   let speed = try speed([", protocol: vrrp, virtual-router: 9"], fast: true, timeout: "1990ms")
-  #expect(!speed.omitsTimeout && speed.lines.contains { $0.contains("g0: VRRP") })
-  #expect(speed.lines.contains { $0.contains("stalls for 2 s releases") })
-  #expect(speed.lines.last?.contains("about 3.1 s (keepalived: 3.1 s); `--fast` gives 0.2 s only without VRRP") == true)
+  #expect(!speed.omitsTimeout && speed.notes.contains { $0.contains("g0: VRRP") })
+  #expect(speed.notes.contains { $0.contains("stalls for 2 s releases") })
+  #expect(speed.outageLine.contains("about 3.1 s (keepalived: 3.1 s); `--fast` gives 0.2 s only without VRRP"))
 }
 
 @Test(
@@ -65,6 +65,6 @@ private func `the last line of an import names both times`(keys: String, fast: B
   ] as [(String, String?)]
 )
 private func `an import says how long a crashed service goes unnoticed`(probe: String, time: String?) throws {
-  let line = try speed([", probes: { up: { \(probe) } }"], fast: true).lines.first { $0.contains("crashed service") }
+  let line = try speed([", probes: { up: { \(probe) } }"], fast: true).probeLines.first
   #expect(time.map { line?.contains("up to \($0) ") == true } ?? (line == nil))
 }

@@ -22,6 +22,6 @@ private func `the steps of a migration name its outage`(cluster: String, group: 
       web: { virtual-addresses: [192.0.2.10/24 on eth0], priority: { a: 150, b: 100 }\(group) }
     """
   let settings = try NodeConfiguration.parse(text: text, fileName: "baton.yaml", hostName: "a").settings
-  let steps = MoveSteps(nodes: ["a", "b"], FirstFiles("baton.yaml"), settings: settings)
+  let steps = MoveSteps(FirstFiles("baton.yaml"), settings: settings)
   #expect(steps.lines.contains { $0.contains(outage) })
 }

@@ -10,6 +10,7 @@ struct ImportedPair {
   let lines: [String]
   /// Warnings and decisions.
   let remarks: [String]
+  let report: ImportReport
   let decisions: [String]
   let configuration: NodeConfiguration
 
@@ -50,6 +51,7 @@ struct ImportedPair {
     lines = result.text.split(separator: "\n").map { line in
       line.prefix { $0 != "#" }.split(separator: " ").joined(separator: " ")
     }
+    report = ImportReport(result.findings)
     decisions = result.findings.filter { $0.kind == .decision }.map(\.text)
     remarks = result.findings.filter { $0.kind == .warning || $0.kind == .decision }.map(\.text)
   }

@@ -67,7 +67,7 @@ enum KeepalivedControl {
       let remarks: [Finding] =
         known[script.path]?[use.isCheck] ?? [finding(in: script.text, of: script.path, use)].compactMap(\.self)
       known[script.path, default: [:]][use.isCheck] = remarks
-      found += remarks.map { Finding($0.kind, at: use.place, $0.text, advice: $0.advice) }
+      found += remarks.map { Finding($0.kind, at: use.place, $0.text, advice: $0.advice).about(script: script.path) }
     }
     found += scripts.compactMap { lackOfInterpreter(in: $0, use) }
     guard use.isSuspect, isIncomplete else { return found }
@@ -84,13 +84,15 @@ enum KeepalivedControl {
     let text: String =
       "\(quoted(script.path)) does not begin with `#!`, so Baton runs it by /bin/sh; "
       + "a keepalived without libmagic, such as Debian's, never ran it"
-    return Finding(.warning, at: use.place, text, advice: "check that it does what you expect")
+    return Finding(.warning, at: use.place, text, advice: "check that it does what you expect").about(
+      script: script.path
+    )
   }
 
   /// - Parameter script: The path of the script that has this text; nil for the command itself.
   private static func finding(in text: String, of script: String?, _ use: Use) -> Finding? {
     let lines: [Substring] = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-    let mentions: [Int] = lines.indices.filter { lines[$0].lowercased().contains("keepalived") }
+    let mentions: [Int] = lines.indices.filter { LogLines.involvesKeepalived(lines[$0]) }
     guard !mentions.isEmpty else { return nil }
     let all: [[String]] = mentions.flatMap { commands(in: lines[$0]) }
     let subject: String = script.map(quoted) ?? "this command"

@@ -25,7 +25,9 @@ enum Program {
       return []
     }
     let text: String = "\(quoted(path)) runs as root, which Baton refuses if another user can change or replace it"
-    return [Finding(.warning, at: place, text, advice: "move it to `/usr/local/bin`, and let root own it")]
+    return [
+      Finding(.warning, at: place, text, advice: "move it to `/usr/local/bin`, and let root own it").about(script: path)
+    ]
   }
 
   static func needsBash(_ line: String) -> Bool {

@@ -93,11 +93,7 @@ extension Instance {
 
   private mutating func readAuthentication(_ block: Statement, _ outer: inout BlockReader) {
     var reader = BlockReader(.authentication)
-    reader.read(block.body) { reader, statement in
-      packets.read(statement, in: .authentication)
-      guard statement.name == "auth_pass", let password = statement.value, password.utf8.count > 8 else { return }
-      reader.add(.warning, statement, "only the first 8 bytes of the password ever counted; Baton's key is made anew")
-    }
+    reader.read(block.body) { _, statement in packets.read(statement, in: .authentication) }
     outer.add(reader.findings)
   }
 }

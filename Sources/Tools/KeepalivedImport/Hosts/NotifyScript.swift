@@ -50,6 +50,7 @@ struct NotifyScript: Hashable {
         "keepalived 2 ran only the first command, with the rest as its arguments; remove what shall not run now"
       found.append(Finding(.decision, at: place, "the notify command " + Program.lackOfShell, advice: advice))
     }
+    guard lacksShell || ShellLine.namesShell(command) || !LogLines.prints(command) else { return found }
     let text: String =
       "notify scripts now run one at a time and are killed after \(Self.timeout); keepalived set no time limit"
     let advice: String = "start long work with `systemd-run`, or raise `timeout` under `hooks`, to 10m at most"

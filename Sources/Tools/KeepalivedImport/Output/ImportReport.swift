@@ -5,20 +5,42 @@ import Base
 package struct ImportReport {
   private let findings: [Finding]
   private let isVerbose: Bool
+  private let width: Int
 
   /// One misplaced brace, or a file of another kind, can cause an error in every line.
   private static let mostMistakes: Int = 20
 
-  package init(_ findings: [Finding], isVerbose: Bool = false) {
-    (self.findings, self.isVerbose) = (findings, isVerbose)
+  /// - Parameter width: The columns of the terminal, if there is one.
+  package init(_ findings: [Finding], isVerbose: Bool = false, width: Int? = nil) {
+    (self.findings, self.isVerbose, self.width) = (findings, isVerbose, min(width ?? 100, 100))
   }
 
-  /// One message, with all keywords and lines to which it applies.
+  /// One note, with all keywords and lines to which it applies.
   private struct Entry {
-    var words: [String] = []
-    var places: [FileLine] = []
-    let text: String
-    let advice: String?
+    var findings: [Finding]
+
+    var kind: Finding.Kind { findings.map(\.kind).min() ?? .translated }
+    var words: [String] { findings.compactMap(\.word).uniqued() }
+    var places: [FileLine] { findings.compactMap(\.place).uniqued() }
+    var advice: [String] { findings.compactMap(\.advice).uniqued() }
+
+    /// Only the findings about a script differ in their texts, and each of those begins with its path.
+    var text: String {
+      let texts: [String] = findings.map(\.text).uniqued()
+      let path: String = quoted(findings[0].script ?? "")
+      return texts[0] + texts.dropFirst().map { "; it also\($0.trimmingPrefix(path))" }.joined()
+    }
+  }
+
+  /// What the user has to read, in one sentence.
+  package var summary: String {
+    let kinds: [Finding.Kind] = entries(of: [.decision, .warning]).map(\.kind)
+    let (decisions, warnings): (Int, Int) = (kinds.count { $0 == .decision }, kinds.count { $0 == .warning })
+    let parts: [String?] = [
+      decisions > 0 ? counted(decisions, "note needs", plural: "notes need") + " your decision" : nil,
+      warnings > 0 ? counted(warnings, "note is", plural: "notes are") + " worth a look" : nil,
+    ]
+    return kinds.isEmpty ? "Nothing needs your decision." : parts.compactMap(\.self).joined(separator: ", and ") + "."
   }
 
   /// Mistakes, each as `FILE:LINE: error: what is wrong; what to do`.
@@ -34,16 +56,15 @@ package struct ImportReport {
   /// The non-empty sections, the most urgent first.
   package var lines: [String] {
     let urgent: [String] = sections([(.decision, "NEEDS YOUR DECISION"), (.warning, "WORTH A LOOK")])
-    guard isVerbose else {
-      return urgent + ["`--verbose --output -` also lists what was translated, and what Baton does not need.", ""]
-    }
+    guard isVerbose else { return urgent }
     return urgent + sections([(.dropped, "LEFT OUT: not needed with Baton"), (.translated, "TRANSLATED")])
   }
 
   private func sections(_ titles: [(Finding.Kind, String)]) -> [String] {
-    titles.flatMap { kind, title -> [String] in
-      let entries = entries(of: kind)
-      return entries.isEmpty ? [] : [title] + entries.flatMap { Self.lines(for: $0, kind) } + [""]
+    let all: [Entry] = entries(of: titles.map(\.0))
+    return titles.flatMap { kind, title -> [String] in
+      let entries: [Entry] = all.filter { $0.kind == kind }
+      return entries.isEmpty ? [] : [title] + entries.flatMap { lines(for: $0, kind) } + [""]
     }.map(Self.printable)
   }
 
@@ -54,41 +75,38 @@ package struct ImportReport {
     }.joined()
   }
 
-  private func entries(of kind: Finding.Kind) -> [Entry] {
+  private func entries(of kinds: [Finding.Kind]) -> [Entry] {
     var entries: [Entry] = []
     var positions: [[String?]: Int] = [:]
-    for finding in findings where finding.kind == kind && !finding.text.isEmpty {
-      let index: Int = positions[[finding.text, finding.advice]] ?? entries.count
-      if index == entries.count {
-        positions[[finding.text, finding.advice]] = index
-        entries.append(Entry(text: finding.text, advice: finding.advice))
+    for kind in kinds {
+      for finding in findings where finding.kind == kind && !finding.text.isEmpty {
+        let key: [String?] = finding.script.map { [$0] } ?? [finding.text, finding.advice, String(kind.rawValue)]
+        let index: Int = positions[key] ?? entries.count
+        if index == entries.count {
+          positions[key] = index
+          entries.append(Entry(findings: []))
+        }
+        entries[index].findings.append(finding)
       }
-      if let word = finding.word { entries[index].words.append(word) }
-      if let place = finding.place { entries[index].places.append(place) }
-    }
-    for index in entries.indices {
-      entries[index].words = entries[index].words.uniqued()
-      entries[index].places = entries[index].places.uniqued()
     }
     return entries
   }
 
-  private static func lines(for entry: Entry, _ kind: Finding.Kind) -> [String] {
+  private func lines(for entry: Entry, _ kind: Finding.Kind) -> [String] {
     let words = entry.words.joined(separator: ", ")
     if kind == .translated { return wrapped("\(words) → \(entry.text)") }
     let text = words.isEmpty ? entry.text : "\(words): \(entry.text)"
     guard kind < .dropped else { return wrapped(text) }
     let others = entry.places.count > 1 ? " and \(counted(entry.places.count - 1, "more line"))" : ""
     let place = entry.places.first.map { "\($0)\(others): " } ?? ""
-    return wrapped(place + text) + (entry.advice.map { wrapped("→ " + $0, by: 4) } ?? [])
+    return wrapped(place + text) + entry.advice.flatMap { wrapped("→ " + $0, by: 4) }
   }
 
-  /// Wraps a text to the usual width of a terminal.
-  private static func wrapped(_ text: String, by indentation: Int = 2) -> [String] {
+  private func wrapped(_ text: String, by indentation: Int = 2) -> [String] {
     var lines: [String] = []
     var line = String(repeating: " ", count: indentation)
     for word in text.split(separator: " ") {
-      if line.count + word.count >= 100, line.contains(where: { $0 != " " }) {
+      if line.count + word.count >= width, line.contains(where: { $0 != " " }) {
         lines.append(line)
         line = String(repeating: " ", count: indentation + 2)
       }

@@ -69,6 +69,7 @@ struct ImportFiles: ParsableCommand {
   var verbose: Bool = false
 
   func run() throws {
+    let isComplete: Bool
     do throws(FirstFilesError) {
       if output != "-" { try FirstFiles(output).check() }
       var options = ImportOptions(nodes: try givenNodes(), name: name, shim: Self.shim)
@@ -84,15 +85,17 @@ struct ImportFiles: ParsableCommand {
         paths += included.map(\.path)
         return included
       }
-      try finish(result, isPrivate: !paths.allSatisfy(Self.isWorldReadable))
+      isComplete = try finish(result, isPrivate: !paths.allSatisfy(Self.isWorldReadable))
     } catch {
       Terminal.complain(error.message, hint: error.hint)
       throw error.exit
     }
+    guard isComplete else { throw Exit.invalidConfiguration }
   }
 
   /// - Parameter isPrivate: Whether a source is closed to some users, and so may have given the result a password.
-  private func finish(_ result: Import, isPrivate: Bool) throws(FirstFilesError) {
+  /// - Returns: Whether everything could be read.
+  private func finish(_ result: Import, isPrivate: Bool) throws(FirstFilesError) -> Bool {
     var findings: [KeepalivedImport.Finding] = result.findings
     var parsed: NodeConfiguration?
     do throws(ConfigurationErrors) {
@@ -102,40 +105,46 @@ struct ImportFiles: ParsableCommand {
       let refusals: [Diagnostic] = result.hasMistakes ? [] : error.diagnostics.filter { $0.severity == .error }
       findings += refusals.map { KeepalivedImport.Finding(.mistake, at: nil, $0.message, advice: $0.suggestion) }
     }
-    let report = ImportReport(findings, isVerbose: verbose)
+    let report = ImportReport(findings, isVerbose: verbose, width: Terminal.canvas.width)
     let mistakes: Int = findings.count { $0.kind == .mistake }
-    Terminal.complain(report.mistakes)
-    guard mistakes == 0 || force else {
-      throw FirstFilesError(
-        message: "\(counted(mistakes, "mistake")), so nothing is written",
-        hint: "do what the messages say, or leave out what they name with --force",
-        exit: Exit.invalidConfiguration
+    if mistakes > 0 {
+      let outcome: String = force ? "the configuration lacks what they name" : "nothing is written"
+      let hint: String = "hint: do what the messages say, or leave out what they name with --force"
+      Terminal.complain(
+        ["baton: \(counted(mistakes, "mistake")), so \(outcome)"] + report.mistakes + (force ? [] : [hint])
       )
+      guard force else { return false }
     }
     let speed: ImportSpeed? = parsed.map {
       ImportSpeed($0.settings, keepalived: result.keepalivedOutages, isFastWanted: fast)
     }
     let text: String = speed?.omitsTimeout == true ? result.fastText : result.text
-    let ending: [String] =
-      speed?.lines ?? (fast ? ["`--fast` has kept the timeout, since the file does not load."] : [])
+    let answer: String = "Imported for \(result.nodes.joined(separator: ", "))"
     if output == "-" {
-      Terminal.complain(report.lines + ending)
+      Terminal.complain([account(answer + ".", report, speed, steps: [])])
       if isPrivate { Self.restrictStandardOutput() }
       Terminal.write(text)
     } else {
       let files = FirstFiles(output)
       try files.write(text: text, isPrivate: isPrivate)
-      let steps = MoveSteps(nodes: result.nodes, files, settings: speed?.written)
-      Terminal.write(
-        (report.lines + steps.lines + (ending.isEmpty ? [] : [""] + ending)).joined(separator: "\n") + "\n"
-      )
+      let written: String = "\(answer): \(files.configuration) and \(files.key) are written."
+      let steps = MoveSteps(files, settings: speed?.written)
+      Terminal.write(account(written, report, speed, steps: steps.lines))
     }
-    guard mistakes > 0 else { return }
-    throw FirstFilesError(
-      message: "the configuration lacks what the messages above name",
-      hint: nil,
-      exit: Exit.invalidConfiguration
-    )
+    return mistakes == 0
+  }
+
+  /// The answer, then what changes the outcome, then what to do next.
+  private func account(_ answer: String, _ report: ImportReport, _ speed: ImportSpeed?, steps: [String]) -> String {
+    let times: [String] =
+      speed.map { [$0.outageLine] + (verbose ? $0.probeLines : []) }
+      ?? (fast ? ["`--fast` has kept the timeout, since the file does not load."] : [])
+    let more: [String] = verbose ? [] : ["`--verbose --output -` also lists what was translated or is not needed."]
+    let canvas: Canvas = Terminal.canvas
+    let prose: [[String]] = [[answer, report.summary] + times, speed?.notes ?? [], Array(report.lines.dropLast())]
+    // The commands stay on one line each, so that they can be pasted.
+    let ending: [String] = (steps + more).map { $0.hasPrefix(" ") ? $0 : canvas.wrap($0) }
+    return paragraphs(prose.map { $0.map(canvas.wrap) } + [ending])
   }
 
   private func givenNodes() throws(FirstFilesError) -> [GivenNode] {

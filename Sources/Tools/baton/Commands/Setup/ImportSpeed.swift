@@ -31,11 +31,8 @@ struct ImportSpeed {
     return result
   }
 
-  /// The end of the report.
-  var lines: [String] {
-    let parts: [[String]] = [isFastWanted && !omitsTimeout ? obstacles : [], hookLines, stallLines, probeLines]
-    return parts.flatMap(\.self) + [lastLine]
-  }
+  /// What `--fast` or VRRP changes, and why `--fast` has changed nothing.
+  var notes: [String] { (isFastWanted && !omitsTimeout ? obstacles : []) + hookLines + stallLines }
 
   private var speaksVRRP: Bool { settings.groups.contains { $0.vrrp != nil } }
 
@@ -64,7 +61,6 @@ struct ImportSpeed {
       "A short stall runs no notify script. After a power failure they run \(limit) after the VIPs have moved.",
       "That suits scripts that notify or restart. If one promotes, mounts, or stops what must not run",
       "twice, import again without `--fast`.",
-      "",
     ]
   }
 
@@ -84,7 +80,7 @@ struct ImportSpeed {
     if settings.groups.contains(where: { !$0.hooks.isEmpty }) {
       lines.append("Groups with hooks then need `run-hooks: when-final`, which suits hooks that notify or restart.")
     }
-    return lines + [""]
+    return lines
   }
 
   /// Why a group cannot have ride-through, and the advice; empty if it can.
@@ -100,7 +96,7 @@ struct ImportSpeed {
   // MARK: Times
 
   /// The timeout plays no part when only the service dies.
-  private var probeLines: [String] {
+  var probeLines: [String] {
     let times: [Duration] = settings.groups.flatMap(\.probes).compactMap { probe in
       if case .ignore = probe.consequence { return nil }
       switch probe.kind {
@@ -114,7 +110,8 @@ struct ImportSpeed {
     return ["The checks take up to \(longest.readable) to notice a crashed service, whatever the timeout is."]
   }
 
-  private var lastLine: String {
+  /// The time of a failover, beside keepalived's.
+  var outageLine: String {
     let own: String = Self.text(settings.groups.flatMap(outages))
     let fast: String = Self.text([outage(timeout: nil)])
     let before: String = "(keepalived: \(Self.text(keepalived)))"
