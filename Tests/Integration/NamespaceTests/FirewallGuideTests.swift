@@ -155,7 +155,8 @@ private struct Firewall {
     conntrackds.append(try pair.startProgram(conntrackd(on: host), on: host))
     try pair.wait(for: "conntrackd on \(host.name)") { (try? Tool.run(conntrackd(on: host) + ["-s"])) != nil }
     let head: Substring = DaemonPlan().text(for: host, in: pair.lab).split(separator: "groups:")[0]
-    var group: String = try block(with: "gateway:", for: host)
+    let file: String = try block(with: "gateway:", for: host)
+    var group: String = "groups:" + String(file.split(separator: "groups:")[1])
     if !commits { group.replace(/\ *before-promote.*\n/, with: "") }
     try Files.write(head + group, to: pair.configurationPath(on: host))
   }

@@ -70,7 +70,8 @@ struct RoutingDaemonGuideTests {
       try cluster.startRouter(.bird, router, adding: "protocol bfd {}")
       let daemons: [RoutingDaemon] = try cluster.hosts.map { try startDaemon(kind, on: $0, cluster, guide) }
       for host in cluster.hosts {
-        var group: String = try guide.block(with: "groups:").replacing("/usr/local/bin", with: host.directory)
+        let file: String = try guide.block(with: "groups:").replacing("/usr/local/bin", with: host.directory)
+        var group: String = "groups:" + String(file.split(separator: "groups:")[1])
         if isAnycast { group = group.replacing("priority: { alpha: 200, beta: 100 }", with: "mode: anycast") }
         let head: Substring = plan.text(for: host, in: cluster.lab).split(separator: "groups:")[0]
         try cluster.write(text: head + group, on: host)
