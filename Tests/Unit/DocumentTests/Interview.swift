@@ -17,15 +17,10 @@ final class Interview {
 
   /// The places in the JSON of a type, each with what stands there, such as `text?` for a text or `null`. An object
   /// that is always there is known by its keys alone.
-  ///
-  /// - Parameter closed: Places whose inner keys are left out.
-  static func keys<Report: Decodable>(of type: Report.Type, closed: [String] = []) throws -> [[String]] {
+  static func keys<Report: Decodable>(of type: Report.Type) throws -> [[String]] {
     let interview = Interview()
     _ = try interview.answer(type, at: "")
-    let places = interview.kinds.keys.filter { place in
-      !place.isEmpty && !place.hasSuffix("[]")
-        && !closed.contains { place.hasPrefix("\($0).") || place.hasPrefix("\($0)[].") }
-    }
+    let places = interview.kinds.keys.filter { !$0.isEmpty && !$0.hasSuffix("[]") }
     return places.sorted().compactMap { place in
       let isNullable = interview.nullable.contains(place)
       let isKnownByKeys = !isNullable && places.contains { $0.hasPrefix("\(place).") }

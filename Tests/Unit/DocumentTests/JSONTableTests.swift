@@ -1,4 +1,4 @@
-// The JSON of the control socket and of `--json`, as Docs/Reference/API.md lists it.
+// The requests of the control socket, as Docs/Reference/API.md lists them.
 
 import Control
 import Foundation
@@ -6,35 +6,6 @@ import Testing
 
 @Suite("Documents: JSON")
 struct JSONTableTests {
-  @Test func handover() throws { try compare("json-handover", HandoverReport.self) }
-
-  @Test func maintenance() throws { try compare("json-maintenance", MaintenanceOutcome.self) }
-
-  @Test func recording() throws { try compare("json-record", RecordingReport.self) }
-
-  @Test func reload() throws { try compare("json-reload", ReloadReport.self) }
-
-  @Test func report() throws { try compare("json-report", AvailabilityReport.self) }
-
-  @Test func why() throws { try compare("json-why", WhyReport.self, describedElsewhere: ["group", "transitions"]) }
-
-  @Test func stats() throws {
-    let described = ["status", "lateness", "failovers", "handovers", "additions", "removals", "services"]
-    try compare("json-stats", StatsReport.self, describedElsewhere: described)
-    try compare("json-spans", SpansReport.self)
-  }
-
-  @Test func probes() throws {
-    let described = ["groups[].probes", "groups[].nodes[].probes", "groups[].nodes[].found"]
-    try compare("json-probes", ProbesReport.self, describedElsewhere: described)
-  }
-
-  @Test func `one attempt of a probe`() throws { try compare("json-trial", ProbeTrialReport.self) }
-
-  @Test func drain() throws {
-    try compare("json-drain", ServerDrainReport.self, describedElsewhere: ["service", "server"])
-  }
-
   @Test func commands() throws {
     let commands: [Command] = [
       .status(group: "web", watch: true), .handover(group: "web", to: "beta", force: true),
@@ -69,18 +40,5 @@ struct JSONTableTests {
       [plain($0[0]), codes(in: $0[1]).sorted().joined(separator: " "), $0[2]]
     }
     expectSame(documented, coded)
-  }
-
-  /// Compares the keys and their types. A document may say more of a type, as in `list of text`.
-  private func compare<Report: Decodable>(
-    _ name: String,
-    _ type: Report.Type,
-    describedElsewhere closed: [String] = []
-  ) throws {
-    let documented = try DocumentTable.named(name).rows("Key", "Type").map { row in
-      let kind = row[1].prefix { $0 != " " && $0 != "?" }
-      return [plain(row[0]), kind + (row[1].hasSuffix("?") ? "?" : "")]
-    }
-    expectSame(documented, try Interview.keys(of: type, closed: closed))
   }
 }

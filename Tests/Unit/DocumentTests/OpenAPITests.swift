@@ -1,4 +1,4 @@
-// openapi.json is the reference for the objects that baton-web serves.
+// openapi.json is the reference for the objects of baton-web, of the control socket and of `--json`.
 
 import Control
 import Foundation
@@ -27,6 +27,16 @@ struct OpenAPITests {
     expectSame(keys(of: ["$ref": "Event"]), try Interview.keys(of: EventRecord.self))
     expectSame(keys(of: ["$ref": "Services"]), try Interview.keys(of: ServicesReport.self))
     expectSame(keys(of: ["$ref": "Failure"]), try Interview.keys(of: Failure.self))
+    expectSame(keys(of: ["$ref": "Handover"]), try Interview.keys(of: HandoverReport.self))
+    expectSame(keys(of: ["$ref": "MaintenanceOutcome"]), try Interview.keys(of: MaintenanceOutcome.self))
+    expectSame(keys(of: ["$ref": "Reload"]), try Interview.keys(of: ReloadReport.self))
+    expectSame(keys(of: ["$ref": "Why"]), try Interview.keys(of: WhyReport.self))
+    expectSame(keys(of: ["$ref": "Availability"]), try Interview.keys(of: AvailabilityReport.self))
+    expectSame(keys(of: ["$ref": "Stats"]), try Interview.keys(of: StatsReport.self))
+    expectSame(keys(of: ["$ref": "Probes"]), try Interview.keys(of: ProbesReport.self))
+    expectSame(keys(of: ["$ref": "Trial"]), try Interview.keys(of: ProbeTrialReport.self))
+    expectSame(keys(of: ["$ref": "Recording"]), try Interview.keys(of: RecordingReport.self))
+    expectSame(keys(of: ["$ref": "ServerDrain"]), try Interview.keys(of: ServerDrainReport.self))
   }
 
   /// The rows that `Interview` would give for a schema.
