@@ -1,4 +1,4 @@
-// The numbers in heartbeats and what they mean, as Docs/Design/WireFormat.md lists them.
+// The numbers in heartbeats and what they mean, as Docs/Design/WireFormat.md and Reference/Metrics.md list them.
 
 import Health
 import Testing
@@ -45,11 +45,15 @@ struct WireTableTests {
     let documented = try DocumentTable.named("reasons").rows("Code", "Summary")
     let coded = (UInt8.min...UInt8.max).compactMap { code in Reason.summary(code: code).map { ["\(code)", $0] } }
     expectSame(documented, coded)
+    let labels = try DocumentTable.named("reason-labels").rows("Reason").flatMap { codes(in: $0[0]) }
+    expectSame(labels, coded.map { $0[1] })
   }
 
   @Test func `refused datagrams`() throws {
     let documented = try DocumentTable.named("refusals").rows("Cause").map { $0.map(plain) }
     let counts = Node.Rejections().counts.keys
     expectSame(documented, (["dropped"] + HeartbeatCodec.Refusal.allCases.map { "\($0)" } + counts).map { [$0] })
+    let labels = try DocumentTable.named("refusal-labels").rows("Cause").flatMap { codes(in: $0[0]) }
+    expectSame(labels, documented.map { $0[0] })
   }
 }
