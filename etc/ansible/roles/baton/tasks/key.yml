@@ -14,8 +14,8 @@
       - baton_old_keys | length == 0 or baton_old_keys[0] in baton_new_keys
       - baton_old_keys | length == 0 or baton_new_keys[0] in baton_old_keys
     fail_msg: >-
-      With baton_key the hosts would not hear each other until all have it. Replace a key in three steps, as the guide says
-      under Operating; or, if no address depends on these hosts yet, delete the key file on all of them first.
+      With baton_key the hosts would not hear each other until all have it. Replace a key in three steps, as Guide/Changes.md
+      says under "Replace the key"; or, if no address depends on these hosts yet, delete the key file on all of them first.
     quiet: true
   vars:
     baton_old_keys: "{{ baton_key_here.content | default('') | b64decode | regex_findall('(?m)^ *[0-9]+ +[0-9a-fA-F]{64}') }}"
