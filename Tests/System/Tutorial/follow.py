@@ -21,7 +21,9 @@ TUTORIAL = Path("Docs/Guide/Tutorial.md")
 LAB_ID: str = os.environ["LAB_ID"]
 # Runs a program, or a function of the lab.
 IN_LAB: list[str] = ["bash", "-ec", '. etc/dev/lab/systemd-lab; TERM=dumb; "$@"', "lab"]
-MASTER = re.compile(r"^(?:web moved from \w+ to |web  +|web: master |(?=\w+ has been master))(\w+)", re.MULTILINE)
+MASTER = re.compile(
+    r"^(?:web moved from \w+ to |web: master |(?=\w+ +(?:has been|local|alive) +master))(\w+)", re.MULTILINE
+)
 CLIENT: str = """import http.client, sys
 sys.tracebacklimit = 0
 connection = http.client.HTTPConnection(sys.argv[1], timeout=2)

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 
 STEP = re.compile(r"^```(?P<language>\w*)\n(?P<block>.*?)^```$|\*\*(?P<bold>.*?)\*\*|^ {4}", re.MULTILINE | re.DOTALL)
 VARYING: dict[str, str] = {
-    r"\d{4}-\d\d-\d\dT[\d:.]+Z": "<time>",
+    r"(\d{4}-\d\d-\d\dT)?\d\d:[\d:.]+Z": "<time>",
     r"\b(\d+ min )?\d+(\.\d+)? (µs|ms|s|min)\b": "<duration>",
     r"(?<=term )\d+|\d+(?= liveness checks)": "<count>",
     # The drill names the measurement that failed longest, and two at the same port differ only by when they sample.
