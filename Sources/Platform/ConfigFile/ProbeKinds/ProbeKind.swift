@@ -4,7 +4,7 @@ import Base
 import Health
 
 /// How one kind of probe is read.
-struct ProbeKind {
+struct ProbeKind: Sendable {
   /// The key that makes a probe one of this kind.
   let key: String
   /// The further keys that mean something with this kind.
@@ -12,17 +12,18 @@ struct ProbeKind {
   /// An entry that reads well in a message.
   let example: String
   /// Reads the main key and the further ones; nil when something was wrong, which has been reported then.
-  let read: (MappingReader) -> ProbeSpecification.Kind?
+  let read: @Sendable (MappingReader) -> ProbeSpecification.Kind?
 
   /// All kinds, in the order in which messages list them.
-  static var all: [ProbeKind] { [.http, .tcp, .grpc, .redis, .postgres, .mysql, .dns, .udp, .exec] + watching }
+  static let all: [ProbeKind] = [.http, .tcp, .grpc, .redis, .postgres, .mysql, .dns, .udp, .exec] + watching
+  /// The further keys of all kinds, except those that are also a main key.
+  private static let allOptions: [String] = all.flatMap(\.options).uniqued().filter { !all.map(\.key).contains($0) }
 
   /// The kinds that watch instead of asking.
   private static var watching: [ProbeKind] { [.process, .interface, .gateway, .file, .disk, .listener] }
 
   /// The kind that a probe's settings ask for; nil when there is not exactly one, or it is wrong, which was reported.
   static func read(_ map: MappingReader) -> ProbeSpecification.Kind? {
-    let all: [ProbeKind] = Self.all
     let named: [ProbeKind] = all.filter { map.has($0.key) }
     // Beside `gateway`, `interface` is an option and no second kind.
     let given: [ProbeKind] = named.filter { kind in !named.contains { $0.options.contains(kind.key) } }
@@ -47,22 +48,19 @@ struct ProbeKind {
       )
     }
     let kinds = given.map { $0.read(map) }
-    rejectOptions(of: all, but: given, in: map)
+    rejectOptions(but: given.flatMap(\.options), in: map)
     return given.count == 1 ? kinds.first?.flatMap { $0 } : nil
   }
 
   /// Keys of kinds that were not chosen are misplaced, which says more than that they are unknown.
-  private static func rejectOptions(of all: [ProbeKind], but given: [ProbeKind], in map: MappingReader) {
-    let owners = { (option: String) -> [String] in all.filter { $0.options.contains(option) }.map(\.key) }
-    var seen = Set<String>(given.flatMap(\.options) + all.map(\.key))
-    for kind in all {
-      for option in kind.options where seen.insert(option).inserted {
-        map.reject(
-          [option],
-          because: "only a probe with \(alternatives(owners(option))) has it",
-          "remove it, or use `\(kind.example)`"
-        )
-      }
+  private static func rejectOptions(but known: [String], in map: MappingReader) {
+    for option in allOptions where map.has(option) && !known.contains(option) {
+      let owners: [ProbeKind] = all.filter { $0.options.contains(option) }
+      map.reject(
+        [option],
+        because: "only a probe with \(alternatives(owners.map(\.key))) has it",
+        owners.first.map { "remove it, or use `\($0.example)`" }
+      )
     }
   }
 }

@@ -68,12 +68,12 @@ final class MappingReader {
   }
 
   /// Makes keys known that mean something only in other circumstances, and reports those that are there.
-  func reject(_ keys: [String], because reason: @autoclosure () -> String, _ suggestion: String? = nil) {
+  func reject(_ keys: [String], because reason: String, _ suggestion: String? = nil) {
     asked += keys
     rejected += keys
     for key in keys {
       guard let place = keyPosition(key) else { continue }
-      subject.diagnostics.error(at: place, "\(quoted(key)) in \(subject.name): \(reason())", suggestion)
+      subject.diagnostics.error(at: place, "\(quoted(key)) in \(subject.name): \(reason)", suggestion)
     }
   }
 

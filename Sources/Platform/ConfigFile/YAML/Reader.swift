@@ -46,12 +46,12 @@ struct Reader<Value> {
   ///   - example: How to write one.
   static func scalar(
     _ expected: String,
-    example: String? = nil,
+    example: @autoclosure @escaping () -> String? = nil,
     _ parse: @escaping (String) throws(UnreadableText) -> Value
   ) -> Reader {
     Reader { node, subject in
       guard case .scalar(let text) = node.content else {
-        subject.expected(expected, found: node, example.map { "write, for example, \(quoted($0))" })
+        subject.expected(expected, found: node, example().map { "write, for example, \(quoted($0))" })
         return nil
       }
       do throws(UnreadableText) {
