@@ -1,5 +1,6 @@
 // In a drain, the old master keeps its VIPs until its connections have ended, and the successor forwards their packets
-// to it. This file does both jobs on the host, and reports the results to the election.
+// to it. This file keeps the VIPs on the old master, sets up the forwarding on the successor, and reports the results
+// to the election.
 
 import Base
 import Election
