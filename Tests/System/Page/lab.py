@@ -106,11 +106,11 @@ class Pair:
         places = ("--runtime-directory", folder, "--state-directory", folder / "state")
         return self.start(host, self.programs / "batond", role, folder / "baton.yaml", *places)
 
-    def start_web(self) -> None:
-        """Starts baton-web on alpha, whose network this process must have entered."""
-        options, folder = self.directory / "web.yaml", self.directory / "alpha"
+    def start_web(self, host: str = "alpha") -> None:
+        """Starts baton-web on a host, whose network this process must have entered."""
+        options, folder = self.directory / "web.yaml", self.directory / host
         options.write_text("host-names: status.example.org\n")
-        self.web = self.start("alpha", self.programs / "baton-web", "--config", options, "--runtime-directory", folder)
+        self.web = self.start(host, self.programs / "baton-web", "--config", options, "--runtime-directory", folder)
 
         def listens() -> bool:
             with socket.socket() as client:
