@@ -18,8 +18,8 @@ package struct Pacer: Hashable, Codable, Sendable {
 
   /// When all moves so far are paid for.
   private var paidAt = Instant(nanoseconds: .min)
-  /// The same for virtual MAC addresses, which are counted apart so that they hold up no urgent move.
-  private var interfacesPaidAt = Instant(nanoseconds: .min)
+  /// The same for planned moves, which are counted apart so that they hold up no urgent move.
+  private var plannedPaidAt = Instant(nanoseconds: .min)
 
   package init() {}
 
@@ -29,10 +29,13 @@ package struct Pacer: Hashable, Codable, Sendable {
   private static let burst: Duration = .milliseconds(100)
   /// Waiting groups go together, in one round of datagrams and one request to the kernel.
   private static let batch: Duration = .milliseconds(25)
+  /// The clients of all groups that move together wait for the last one, so a planned move starts with only this much.
+  private static let plannedBurst: Duration = .milliseconds(32)
 
-  /// The time that a successor gets to create the interface for a virtual MAC address. It needs about 1 ms if it is
-  /// idle, and the clients of all groups that it takes together wait for the last interface.
-  package static let interfacePrice: Duration = .milliseconds(8)
+  /// The time that a group gets in a planned move. With a virtual MAC address, the successor must create an interface.
+  package static func plannedPrice(of group: GroupSettings) -> Duration {
+    group.delivery.virtualMAC == nil ? .microseconds(400) : .milliseconds(8)
+  }
 
   /// How long the last of such groups waits.
   package static func delay(of move: Move, _ groups: [Safety]) -> Duration {
@@ -45,9 +48,9 @@ package struct Pacer: Hashable, Codable, Sendable {
     Self.pay(move.price(safety), burst: Self.burst, &paidAt, at: now)
   }
 
-  /// When one more group with a virtual MAC address may be handed over, if its master can serve it until then.
-  package mutating func reserveInterface(at now: Instant) -> Instant {
-    Self.pay(Self.interfacePrice, burst: Self.interfacePrice * 4, &interfacesPaidAt, at: now)
+  /// When one more group may be handed over, if its master can serve it until then.
+  package mutating func reservePlanned(_ price: Duration, at now: Instant) -> Instant {
+    Self.pay(price, burst: Self.plannedBurst, &plannedPaidAt, at: now)
   }
 
   private static func pay(_ price: Duration, burst: Duration, _ paidAt: inout Instant, at now: Instant) -> Instant {

@@ -90,36 +90,37 @@ struct ManyGroupsTests {
     #expect(batches.map(\.size).reduce(0, +) == count)
   }
 
-  @Test("A stop hands groups with a virtual MAC over a few at a time, and serves the others", arguments: [true, false])
-  func virtualMACs(hasThem: Bool) throws {
+  @Test("A stop hands groups over a few at a time, and serves the others", arguments: [true, false])
+  func plannedPace(hasVirtualMACs: Bool) throws {
+    let (count, most): (Int, Int) = hasVirtualMACs ? (25, 4) : (100, 80)
     var plan = Plan()
     plan.nodes = 2
     var cluster = try SmallCluster(plan) { _ in }
     for host in 0...1 {
       var file = cluster[host].node.settings
       let first = file.groups[0]
-      file.groups = (1...25).map { (number: UInt8) -> GroupSettings in
+      file.groups = (1...UInt8(count)).map { (number: UInt8) -> GroupSettings in
         var group = first
         group.name = "web\(number)"
         let address = IPAddress(v4: 0x0a58_0000 + UInt32(number))
         group.virtualAddresses = [VirtualAddress(address: address, prefixLength: 32, interface: "eth0")]
-        if hasThem { group.delivery = .link(.init(virtualMAC: .router(number))) }
+        if hasVirtualMACs { group.delivery = .link(.init(virtualMAC: .router(number))) }
         return group
       }
       cluster.restart(host, wasKilled: false, file: file)
     }
     cluster.run(for: .seconds(5))
     func held() -> [Int] { cluster.hosts.map { host in host.node.groups.count { $0.isHolding } } }
-    try #require(held() == [25, 0])
+    try #require(held() == [count, 0])
     cluster.tell(0, .leave)
-    #expect(held() == (hasThem ? [21, 4] : [0, 25]))
+    #expect(held() == [count - most, most])
     for _ in 0..<10 {
       let before = held()
       cluster.run(for: .milliseconds(25))
       let after = held()
-      #expect(after[0] + after[1] == 25 && after[1] - before[1] <= 4)
+      #expect(after[0] + after[1] == count && after[1] - before[1] <= most)
     }
-    #expect(held() == [0, 25])
+    #expect(held() == [0, count])
   }
 
   private func many(_ count: Int) throws -> ClusterSettings {

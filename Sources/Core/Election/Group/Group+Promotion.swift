@@ -131,22 +131,26 @@ extension Group {
 
   /// Applies the rate limit on moves. Returns `.pending` while this group has to wait for other groups to move first.
   mutating func waitForSlot(of move: Pacer.Move, _ pass: inout Pass) -> Wait {
-    guard needsMajority || pass.context.pacing > .zero else { return .over }
+    guard isPaced(pass.context) else { return .over }
     let safety: Safety = settings.safety
     return promotion.waitForSlot(&pass) { pacer, now in pacer.reserve(move, safety, at: now) }
   }
 
-  /// The same for a handover. Groups with a virtual MAC address go a few at a time, unless their clients suffer meanwhile.
+  /// The same for a handover. Groups go a few at a time, unless their clients suffer meanwhile.
   mutating func waitForHandoverSlot(cause: HandoverCause, _ pass: inout Pass) -> Wait {
     switch cause {
     case .operator: return .over
     case .shutdown, .maintenance, .preempted:
-      guard settings.delivery.virtualMAC != nil else { break }
-      return promotion.waitForSlot(&pass) { pacer, now in pacer.reserveInterface(at: now) }
+      // Where all moves are paced, that pace is the slower one.
+      guard settings.delivery.virtualMAC != nil || !isPaced(pass.context) else { break }
+      let price: Duration = Pacer.plannedPrice(of: settings)
+      return promotion.waitForSlot(&pass) { pacer, now in pacer.reservePlanned(price, at: now) }
     default: break
     }
     return waitForSlot(of: .handover, &pass)
   }
+
+  private func isPaced(_ context: Context) -> Bool { needsMajority || context.pacing > .zero }
 
   // MARK: The majority
 

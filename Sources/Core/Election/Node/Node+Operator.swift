@@ -43,8 +43,8 @@ extension Node {
   mutating func leave(isHurried: Bool, _ turn: inout Turn) {
     guard !isLeaving || isHurried && !shutdown.isHurried else { return }
     let timeout = groups.map(\.settings.hookTimeout).max() ?? .zero
-    let interfaces: Duration = Pacer.interfacePrice * settings.groups.count { $0.delivery.virtualMAC != nil }
-    let pacing: Duration = Pacer.delay(of: .handover, settings.groups.map(\.safety)) + interfaces
+    let planned: Duration = settings.groups.map(Pacer.plannedPrice).reduce(.zero, +)
+    let pacing: Duration = Pacer.delay(of: .handover, settings.groups.map(\.safety)) + planned
     let drain: Duration = isHurried ? .zero : settings.groups.compactMap(\.delivery.drainOrOverlap).max() ?? .zero
     let deadline: Instant = turn.now + Self.leaveTime + timeout + pacing + drain
     shutdown = .under(deadline: min(deadline, stopDeadline ?? deadline), isHurried: isHurried)
