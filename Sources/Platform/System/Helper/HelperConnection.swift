@@ -122,7 +122,11 @@ package final class HelperConnection: Sendable {
   private func withdraw() -> Bool {
     hangUp()
     var unread: Int32 = 0
-    return ioctl(number, UInt(SIOCOUTQ), &unread) == 0 && unread > 0
+    if ioctl(number, UInt(SIOCOUTQ), &unread) == 0, unread > 0 { return true }
+    // The helper may have closed its end just now, which empties the queue and leaves a reset.
+    var error: Int32 = 0
+    var size = socklen_t(MemoryLayout<Int32>.size)
+    return getsockopt(number, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == ECONNRESET
   }
 
   private func receiveAnswer() throws(Errno) -> [Int32] {
