@@ -29,7 +29,7 @@ struct ClockCorrection {
   /// The kinds of records that the correction needs to see.
   static let kinds: Set<EventKind> = [.clock, .start]
 
-  /// What is added to the time of the next record.
+  /// The correction for the time of the next record.
   private(set) var error: Duration = .zero
 
   /// Corrects the records of one agent, oldest first. Some of them precede its `start` record.

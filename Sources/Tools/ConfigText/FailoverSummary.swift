@@ -20,7 +20,7 @@ package struct FailoverSummary {
 
   package var lines: [String] { sentences(hostFailure) + sentences(serviceFailure) + linkLines }
 
-  /// What the full report says of outcomes that are worse than the times suggest.
+  /// The full report's notes on outcomes that are worse than the times suggest.
   package var cautions: [String] {
     var texts: [String] = []
     if report.lease.margin == nil {

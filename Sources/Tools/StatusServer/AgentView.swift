@@ -2,7 +2,7 @@
 
 import Control
 
-/// What is known of the agent at a moment.
+/// The known state of the agent at one moment.
 struct AgentView: Sendable {
   /// The reports that a route needs.
   enum Need: Hashable, Sendable {
@@ -24,7 +24,7 @@ struct AgentView: Sendable {
   var hasResponded: Bool = false
   /// Why there are no answers; nil while they come, or are awaited.
   var obstacle: ControlError?
-  /// What the agent's journal remembers, oldest first.
+  /// The records of the agent's journal, oldest first.
   var events: [EventRecord] = []
   /// The last events of this agent and of those before it, oldest first.
   var history: [EventRecord] = []

@@ -25,7 +25,7 @@ final class AgentWatch: Sendable {
     state = Mutex(AgentView(path: path))
   }
 
-  /// What is known now, without any report.
+  /// The current view, without any report.
   var view: AgentView { state.withLock { $0 } }
 
   /// The records that availability is computed from, also those on disk.

@@ -7,7 +7,7 @@ import Health
 import Heartbeats
 import Settings
 
-/// What one node says of its host, for reports. It is a class because a copy for each group would be expensive.
+/// One node's account of its host, for reports. It is a class because a copy for each group would be expensive.
 final class HostAccount {
   private let index: Int
   private let snapshot: Snapshot

@@ -4,7 +4,7 @@ import Base
 
 /// Recognises keepalived's language in a file that has errors.
 enum KeepalivedHabits {
-  /// What Baton has in place of some keywords.
+  /// Baton's replacement for some of keepalived's keywords.
   struct Counterpart {
     let keywords: [String]
     /// The key that is not reported as missing too.

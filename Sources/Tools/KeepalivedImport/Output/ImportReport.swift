@@ -32,7 +32,7 @@ package struct ImportReport {
     }
   }
 
-  /// What the user has to read, in one sentence.
+  /// One sentence that counts the notes which the user has to read.
   package var summary: String {
     let kinds: [Finding.Kind] = entries(of: [.decision, .warning]).map(\.kind)
     let (decisions, warnings): (Int, Int) = (kinds.count { $0 == .decision }, kinds.count { $0 == .warning })

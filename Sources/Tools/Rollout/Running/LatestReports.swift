@@ -1,6 +1,6 @@
 // A status of many groups is the largest cost of a run, so checks that follow each other at once share one.
 
-/// What the daemons have reported since the run last waited or changed something.
+/// The daemons' reports since the run last waited or changed something.
 final class LatestReports {
   private var reports: [String: DaemonState] = [:]
 

@@ -1,4 +1,4 @@
-// What ArgumentParser tells about the options and arguments of a command.
+// ArgumentParser's description of the options and arguments of a command.
 
 import ArgumentParser
 import FoundationEssentials

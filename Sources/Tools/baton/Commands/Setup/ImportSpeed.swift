@@ -31,7 +31,7 @@ struct ImportSpeed {
     return result
   }
 
-  /// What `--fast` or VRRP changes, and why `--fast` has changed nothing.
+  /// The effect of `--fast` or VRRP, or the reason why `--fast` has changed nothing.
   var notes: [String] { (isFastWanted && !omitsTimeout ? obstacles : []) + hookLines + stallLines }
 
   private var speaksVRRP: Bool { settings.groups.contains { $0.vrrp != nil } }
