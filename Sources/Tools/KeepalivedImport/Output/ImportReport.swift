@@ -47,7 +47,7 @@ package struct ImportReport {
   package var mistakes: [String] {
     let all: [String] = findings.filter { $0.kind == .mistake }.map { finding in
       "\(finding.place.map { "\($0): " } ?? "")error: \(finding.text)\(finding.advice.map { "; \($0)" } ?? "")"
-    }.map(Self.printable)
+    }.map { printable($0) }
     guard !isVerbose, all.count > Self.mostMistakes else { return all }
     let rest: String = "and \(counted(all.count - Self.mostMistakes, "more error")); --verbose lists all"
     return Array(all.prefix(Self.mostMistakes)) + [rest]
@@ -65,14 +65,7 @@ package struct ImportReport {
     return titles.flatMap { kind, title -> [String] in
       let entries: [Entry] = all.filter { $0.kind == kind }
       return entries.isEmpty ? [] : [title] + entries.flatMap { lines(for: $0, kind) } + [""]
-    }.map(Self.printable)
-  }
-
-  /// With escapes for control characters: findings repeat words of the files, and those may hold anything.
-  private static func printable(_ line: String) -> String {
-    line.unicodeScalars.map { scalar -> String in
-      scalar.properties.generalCategory == .control ? "\\u{\(String(scalar.value, radix: 16))}" : String(scalar)
-    }.joined()
+    }
   }
 
   private func entries(of kinds: [Finding.Kind]) -> [Entry] {
@@ -103,15 +96,6 @@ package struct ImportReport {
   }
 
   private func wrapped(_ text: String, by indentation: Int = 2) -> [String] {
-    var lines: [String] = []
-    var line = String(repeating: " ", count: indentation)
-    for word in text.split(separator: " ") {
-      if line.count + word.count >= width, line.contains(where: { $0 != " " }) {
-        lines.append(line)
-        line = String(repeating: " ", count: indentation + 2)
-      }
-      line += (line.last == " " ? "" : " ") + word
-    }
-    return lines + [line]
+    brokenLines(String(repeating: " ", count: indentation) + printable(text), within: width, indent: indentation + 2)
   }
 }

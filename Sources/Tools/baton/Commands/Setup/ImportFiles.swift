@@ -141,10 +141,10 @@ struct ImportFiles: ParsableCommand {
       ?? (fast ? ["`--fast` has kept the timeout, since the file does not load."] : [])
     let more: [String] = verbose ? [] : ["`--verbose --output -` also lists what was translated or is not needed."]
     let canvas: Canvas = Terminal.canvas
-    let prose: [[String]] = [[answer, report.summary] + times, speed?.notes ?? [], Array(report.lines.dropLast())]
+    let prose: [[String]] = [[answer, report.summary] + times, speed?.notes ?? []]
     // The commands stay on one line each, so that they can be pasted.
     let ending: [String] = (steps + more).map { $0.hasPrefix(" ") ? $0 : canvas.wrap($0) }
-    return paragraphs(prose.map { $0.map(canvas.wrap) } + [ending])
+    return paragraphs(prose.map { $0.map(canvas.wrap) } + [Array(report.lines.dropLast()), ending])
   }
 
   private func givenNodes() throws(FirstFilesError) -> [GivenNode] {
