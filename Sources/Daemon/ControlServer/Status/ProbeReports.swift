@@ -84,7 +84,7 @@ extension Snapshot {
     }
     let found = all.filter { $0.specification.name == name }
     guard let first = found.first else {
-      let known = all.map { "\($0.group)/\($0.specification.name)" }.joined(separator: ", ")
+      let known: String = abridged(all.map { "\($0.group)/\($0.specification.name)" }, to: 20)
       let meant: String? = nearest(to: name, among: all.map(\.specification.name)).map { (near: String) -> String in
         "did you mean \(quoted((group.map { $0 + "/" } ?? "") + near))?"
       }
@@ -92,7 +92,7 @@ extension Snapshot {
       throw Failure(.unknownProbe, "there is no probe \"\(name)\"", hint: hint)
     }
     guard found.count == 1 else {
-      let list = found.map { "\($0.group)/\(name)" }.joined(separator: ", ")
+      let list: String = abridged(found.map { "\($0.group)/\(name)" }, to: 20)
       throw Failure(.unknownProbe, "several groups have a probe \"\(name)\"", hint: "say which: \(list)")
     }
     return first

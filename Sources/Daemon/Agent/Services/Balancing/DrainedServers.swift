@@ -79,7 +79,7 @@ extension BalancedGroups {
   func find(_ request: ServerDrainRequest) throws(Failure) -> (service: ServiceName, server: BalancedServer) {
     let found = names.filter { $0.service == request.service && (request.group ?? $0.group) == $0.group }
     guard let name = found.first, let service = service(name) else {
-      let known = names.prefix(20).map(\.description).joined(separator: ", ")
+      let known: String = abridged(names.map(\.description), to: 20)
       let meant: String? = didYouMean(request.service, among: names.map(\.service).filter { $0 != request.service })
       throw Failure(
         .unknownService,
