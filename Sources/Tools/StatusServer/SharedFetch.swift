@@ -12,7 +12,7 @@ private let threads: NIOThreadPool = {
 actor SharedFetch<Value: Sendable> {
   private let lifetime: Duration
   private var last: (value: Value, revision: Int, time: ContinuousClock.Instant)?
-  private var running: Task<Value, Never>?
+  private var running: (task: Task<Value, Never>, revision: Int)?
 
   /// - Parameter lifetime: For how long an answer serves others.
   init(lifetime: Duration) { self.lifetime = lifetime }
@@ -25,10 +25,12 @@ actor SharedFetch<Value: Sendable> {
 
   /// Returns a recent answer, or that of the running fetch, or else fetches one.
   ///
-  /// - Parameter revision: Changes whenever earlier answers become outdated.
+  /// - Parameter revision: Grows whenever earlier answers become outdated.
   func value(at revision: Int = 0, _ fetch: @escaping @Sendable () -> Value) async -> Value {
+    // A fetch for an earlier revision may have been answered before the change. The next one cannot.
+    if let running, running.revision < revision { _ = await running.task.value }
     if let value = recent(at: revision) { return value }
-    if let running { return await running.value }
+    if let running { return await running.task.value }
     let task = Task<Value, Never> {
       let value: Value = await withCheckedContinuation { (continuation: CheckedContinuation<Value, Never>) in
         threads.submit { _ in continuation.resume(returning: fetch()) }
@@ -37,7 +39,7 @@ actor SharedFetch<Value: Sendable> {
       self.running = nil
       return value
     }
-    running = task
+    running = (task, revision)
     return await task.value
   }
 }
