@@ -52,9 +52,10 @@ struct Baton: ParsableCommand {
       for warning in RepeatedOptions.warnings(for: type(of: command), in: arguments) { Terminal.complain(warning) }
       try command.run()
     } catch {
-      guard exitCode(for: error) == .validationFailure, let slip = Mistyped.word(in: arguments) else {
-        Self.exit(withError: error)
-      }
+      // ArgumentParser answers `help` with an unknown command as if there were none.
+      guard exitCode(for: error) == .validationFailure || arguments.first == "help",
+        let slip = Mistyped.word(in: arguments)
+      else { Self.exit(withError: error) }
       Terminal.complain(slip.message, hint: slip.suggestion)
       Self.exit(withError: ExitCode.validationFailure)
     }

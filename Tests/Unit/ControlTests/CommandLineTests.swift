@@ -13,7 +13,8 @@ struct CommandLineTests {
     "spans of time",
     arguments: [
       ("30m", 1_800 as Int?), ("90s", 90), ("2h", 7_200), ("1d", 86_400), ("1h30m", 5_400), ("", nil), ("30", nil),
-      ("m", nil), ("0s", nil), ("-5m", nil), ("5 m", nil), ("5w", nil), ("1.5h", nil), ("400d", nil),
+      ("m", nil), ("0s", nil), ("-5m", nil), ("5 m", 300), ("1w", 604_800), ("2 hours", 7_200), ("5ms", nil),
+      ("1.5h", nil), ("400d", nil),
       ("99999999999999999999d", nil), ("9223372036854775807d", nil), ("٣m", nil), ("300d300d", nil),
     ]
   )

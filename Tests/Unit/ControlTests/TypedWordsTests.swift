@@ -29,6 +29,23 @@ private func `a span counts back from now`(text: String, seconds: Int) throws {
   #expect(before <= time && time <= .now)
 }
 
+@Test func `a time of today is read as a terminal shows it`() throws {
+  let time = try #require(Moment(argument: "00:14:07.962Z")).time
+  #expect(time.description.hasSuffix("T00:14:07.962Z") && abs((time - .now).inSeconds) < 86_400)
+}
+
+@Test(arguments: ["report --since", "events --since", "why web --at"])
+private func `a time in the future is refused`(line: String) throws {
+  _ = try Baton.parseAsRoot(words(line + " 2020-01-01"))
+  let error = try #require(throws: (any Error).self) { try Baton.parseAsRoot(words(line + " 2300-01-01")) }
+  #expect(Baton.message(for: error).contains("2300-01-01T00:00:00.000Z is in the future"))
+}
+
+@Test func `a journal may have times that nanoseconds cannot count`() {
+  #expect(Timestamp.distantFuture.instant > Timestamp.now.instant)
+  #expect(Timestamp(milliseconds: Timestamp.range.lowerBound).instant < Timestamp.now.instant)
+}
+
 @Test(arguments: [
   ("report --since 2h ago web", ["report", "--since", "2h ago", "web"]),
   ("why --at=2030-01-31 02:14 web", ["why", "--at=2030-01-31 02:14", "web"]),
@@ -43,7 +60,8 @@ private func `a time of several words needs no quotes`(line: String, arguments: 
   arguments: [
     ("stauts", "`baton status`"), ("maint on", "`baton maintenance`"), ("failover web", "`baton handover GROUP`"),
     ("xyzzy", "`baton --help`"), ("events --grup web", "`--group`"), ("status --runtime=/x", "`--runtime-directory`"),
-    ("status --xyzzy", nil), ("events --since soon", nil), ("handover", nil), ("--xyzzy", nil),
+    ("help stauts", "`baton status`"), ("help status", nil), ("help", nil), ("status --xyzzy", nil),
+    ("events --since soon", nil), ("handover", nil), ("--xyzzy", nil),
   ] as [(String, String?)]
 )
 private func `a mistyped command or option gets a suggestion`(line: String, meant: String?) {

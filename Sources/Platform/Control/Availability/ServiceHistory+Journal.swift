@@ -17,8 +17,8 @@ extension Timestamp {
   /// Later than everything that is noted.
   package static let distantFuture = Timestamp(milliseconds: range.upperBound)
 
-  /// The same moment as an `Instant`, for arithmetic.
-  package var instant: Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
+  /// The same moment as an `Instant`, for arithmetic, or the nearest one that it can count.
+  package var instant: Instant { Instant(nanoseconds: Int64(clamping: Int128(milliseconds) * 1_000_000)) }
 
   package init(_ instant: Instant) { self.init(milliseconds: instant.nanoseconds / 1_000_000) }
 }

@@ -18,7 +18,7 @@ enum Mistyped {
 
   /// The unknown command or option, with a suggestion; nil if ArgumentParser's own message is as good.
   static func word(in arguments: [String]) -> UnreadableText? {
-    guard let name: String = arguments.first, !name.hasPrefix("-"), name != "help" else { return nil }
+    guard let name: String = arguments.first(where: { $0 != "help" }), !name.hasPrefix("-") else { return nil }
     let commands: [any ParsableCommand.Type] = Baton.configuration.subcommands
     guard let command = commands.first(where: { $0.configuration.commandName == name }) else {
       let shown: [String] = commands.map { $0.configuration }.filter(\.shouldDisplay).compactMap(\.commandName)

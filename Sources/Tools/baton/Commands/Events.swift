@@ -54,6 +54,7 @@ struct Events: ParsableCommand {
     guard (0...ControlProtocol.maximumEventLimit).contains(limit ?? 0) else {
       throw ValidationError("--limit must be 0 to \(ControlProtocol.maximumEventLimit)")
     }
+    if case .at(let moment) = since { try moment.checkIsPast(as: "--since") }
   }
 
   func run() throws {
@@ -64,8 +65,8 @@ struct Events: ParsableCommand {
     switch since {
     case nil: break
     case .after(let number): sequence = number
-    case .at(let time):
-      filter.from = time
+    case .at(let moment):
+      filter.from = moment.time
       most = ControlProtocol.maximumEventLimit
     }
     let command = Command.events(since: sequence, limit: limit ?? most, follow: follow, matching: filter)

@@ -37,11 +37,13 @@ struct Report: ParsableCommand {
 
   @OptionGroup var daemon: DaemonOptions
 
+  func validate() throws { try since?.checkIsPast(as: "--since") }
+
   func run() throws {
     let others = try journal.map(Self.read)
     let reports = try daemon.ask { (client) throws(ControlError) in
       let status = try client.status(group: group)
-      let from: Timestamp = since?.time ?? status.time + .seconds(-30 * 86_400)
+      let from: Timestamp = min(since?.time ?? status.time + .seconds(-30 * 86_400), status.time)
       let own: [EventRecord] = try client.records(on: status.groups, since: from, beside: others)
       return AvailabilityReport.all(status.groups, [own] + others, from: from, until: status.time)
     }

@@ -30,6 +30,8 @@ struct Why: ParsableCommand {
 
   @OptionGroup var daemon: DaemonOptions
 
+  func validate() throws { try at?.checkIsPast(as: "--at") }
+
   func run() throws {
     try daemon.ask { (client) throws(ControlError) in
       if let at { return try explainPast(at.time, client) }
@@ -38,7 +40,7 @@ struct Why: ParsableCommand {
         try printJSON(report, pretty: true)
       } else {
         let outage: OutageHeadline? = client.outage(of: [report.group], at: report.time)
-        let status: StatusReport? = report.group.tookVacancy ? try? client.status(group: group) : nil
+        let status: StatusReport? = try? client.status(group: group)
         Terminal.say(whyText(report, outage: outage, status: status, on: Terminal.canvas))
       }
     }

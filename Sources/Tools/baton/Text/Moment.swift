@@ -9,29 +9,27 @@ struct Moment: ExpressibleByArgument, Equatable {
   let time: Timestamp
 
   /// The forms, for the help of an option. A usage error repeats that help.
-  static let forms: String = "30m, 2h ago, 1d, 2030-01-31, 2030-01-31T02:14 (UTC) or 2030-01-31T03:14:00+01:00"
-
-  private static let units: [Substring: String] = [
-    "sec": "s", "second": "s", "min": "m", "minute": "m", "hour": "h", "day": "d",
-  ]
+  static let forms: String = "30m, 2h ago, 02:14 (UTC), 2026-01-31, 2026-01-31T02:14 or 2026-01-31T03:14:00+01:00"
 
   init?(argument: String) {
-    guard let time: Timestamp = Self.absolute(argument.uppercased()) ?? Self.relative(argument) else { return nil }
+    // On a terminal, Baton prints today's times without their date.
+    let today: Substring = argument.dropFirst(2).hasPrefix(":") ? Timestamp.now.description.prefix(11) : ""
+    guard let time: Timestamp = Self.absolute(today + argument.uppercased()) ?? Self.relative(argument) else {
+      return nil
+    }
     self.time = time
   }
 
+  /// Refuses the future, which is mostly a local time. It allows a minute for the clock of the host that gave the time.
+  func checkIsPast(as option: String) throws(ValidationError) {
+    guard time > .now + .seconds(60) else { return }
+    throw ValidationError(
+      "\(option) \(time) is in the future. A time is in UTC, unless it ends with an offset like +01:00."
+    )
+  }
+
   private static func relative(_ text: String) -> Timestamp? {
-    var words: [Substring] = text.split(separator: " ")
-    if words.last == "ago" { words.removeLast() }
-    let parts: [String] = words.map { (word: Substring) -> String in
-      let unit: Substring = word.drop(while: \.isNumber)
-      let letter: String? = units[unit.hasSuffix("s") ? unit.dropLast() : unit]
-      return String(word.dropLast(unit.count)) + (letter ?? String(unit))
-    }
-    // Without a unit between them, two numbers would merge into one.
-    guard !zip(parts, parts.dropFirst()).contains(where: { $0.last?.isNumber == true && $1.first?.isNumber == true })
-    else { return nil }
-    return Span(argument: parts.joined()).map { .now + .seconds(-$0.seconds) }
+    Span(argument: text.hasSuffix(" ago") ? String(text.dropLast(4)) : text).map { .now + .seconds(-$0.seconds) }
   }
 
   /// A time without an offset is in UTC, like those that Baton prints.
@@ -81,13 +79,13 @@ extension Moment {
 enum EventStart: ExpressibleByArgument, Equatable {
   /// After the event with this number.
   case after(UInt64)
-  case at(Timestamp)
+  case at(Moment)
 
   init?(argument: String) {
     if let sequence = UInt64(argument) {
       self = .after(sequence)
     } else if let moment = Moment(argument: argument) {
-      self = .at(moment.time)
+      self = .at(moment)
     } else {
       return nil
     }
