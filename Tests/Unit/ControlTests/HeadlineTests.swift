@@ -96,6 +96,25 @@ import Testing
     )
   }
 
+  @Test(arguments: [("link down", "web may be down"), ("maintenance", "web is down")])
+  func `a node without a link cannot know whether its peer serves`(reason: String, title: String) {
+    let lines = pair {
+      $0.groups[0].master = nil
+      $0.groups[0].state = .fault
+      for index in $0.groups[0].nodes.indices { $0.groups[0].nodes[index].state = index == 0 ? .fault : nil }
+      $0.groups[0].nodes[0].noStandbyReason = reason
+    }
+    #expect(lines[0].hasPrefix(title))
+  }
+
+  @Test func `a group's own texts open with a critical state`() {
+    var why = Samples.why
+    why.group = Samples.web
+    for text in [
+      groupText(Samples.web, in: Samples.status, on: Canvas()), whyText(why, status: Samples.status, on: Canvas()),
+    ] { #expect(text.hasPrefix("Critical: alpha is master of web, but clients may not be served.\n"), "\(text)") }
+  }
+
   @Test func `only an election soon after the start is called so`() {
     var status = Samples.status
     status.groups[0].reason = "the group had no master"

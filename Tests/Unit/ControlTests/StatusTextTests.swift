@@ -165,6 +165,7 @@ struct StatusTextTests {
   func heldGroup() {
     #expect(
       groupText(Samples.web, in: Samples.status, verbose: true, on: Canvas()) == """
+        Critical: alpha is master of web, but clients may not be served.
         web: master alpha (local), term 12
         alpha has been master for 3 min 2 s: alpha ranks first among the live nodes
         2001:db8::100 on eth0 is missing

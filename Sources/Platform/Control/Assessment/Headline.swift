@@ -70,6 +70,11 @@ package struct Headline {
     Set(allFindings.filter { $0.severity == severity }.flatMap(\.groups))
   }
 
+  /// The headline and its causes if the cluster is `Critical`; otherwise nothing.
+  package var criticalLines: [String] {
+    outage == nil && severity == .bad ? lines + findings.filter { $0.severity == .bad }.map(\.text) : []
+  }
+
   /// The headline as plain text.
   package var lines: [String] { outage?.lines ?? [title + (summary.map { ": \($0)" } ?? "")] }
 }

@@ -99,7 +99,7 @@ extension StatusReport {
     }
     switch peer.state {
     case .dead: return "\(name) is dead"
-    case .leaving: return "\(name) is shutting down"
+    case .leaving: return "\(name) has shut down"
     case .unknown: return "\(name) has not been seen since this agent started"
     // A suspicion is too brief to report.
     case .alive, .suspect: break

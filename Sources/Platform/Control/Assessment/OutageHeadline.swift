@@ -8,10 +8,10 @@ package struct OutageHeadline {
     /// Nil until the journal has the outage.
     let outage: AvailabilityReport.Outage?
 
-    /// Whether only failing probes suggest the outage, or the voters that this node does not hear could have a master.
+    /// Whether only failing probes suggest the outage, or the nodes that this one does not hear could have a master.
     var isUncertain: Bool {
       guard group.master == nil else { return outage == nil }
-      guard let votes = group.votes else { return false }
+      guard let votes = group.votes else { return group.isCutOff }
       let silent: Int = votes.others.count { $0.answer == .silent }
       return silent + (votes.arbiter == nil ? 0 : 1) >= votes.majority
     }
@@ -105,6 +105,12 @@ package struct OutageHeadline {
 }
 
 extension GroupReport {
+  /// Whether a node is not heard, and the others lack the link on which they could see it answer for the VIPs.
+  fileprivate var isCutOff: Bool {
+    nodes.contains { $0.state == nil }
+      && nodes.allSatisfy { $0.state == nil || ["link down", "no carrier"].contains($0.noStandbyReason) }
+  }
+
   /// Whether it lacks a master that is eligible and has its routes, or the service fails on its master.
   package var mayBeDown: Bool {
     guard unknownHolder == nil else { return false }

@@ -20,9 +20,6 @@ extension EventRecord {
 extension GroupReport {
   fileprivate static let vacancy: String = "the group had no master"
 
-  /// Whether its master may have been elected at start, which only a status can tell.
-  package var tookVacancy: Bool { state == .master && reason == Self.vacancy }
-
   /// A node's state as tables show it.
   package func role(for state: State, of node: String) -> String {
     let text: String = word(for: state, of: node)

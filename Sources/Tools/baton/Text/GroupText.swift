@@ -39,7 +39,9 @@ private func groupHeadline(
   let term: String = group.isAnycast ? "" : "\(group.master == report.node ? " (local)" : ""), term \(group.term)"
   let state: String = report.plainState(in: group, for: (report.time - group.since).readable)
   let isFault: Bool = group.state == .fault && group.otherRole(of: report.node) == nil
-  var lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) }
+  // The causes of a critical state follow among the findings.
+  let verdict: [String] = outage?.lines ?? Array(report.criticalLines(of: group).prefix(1))
+  var lines: [String] = verdict.map { canvas.paint($0, .bad) }
   lines += [group].obstacleLines
   lines += [
     "\(canvas.paint(group.name, .title)): \(holder)\(term)", canvas.paint(state, isFault ? .bad : .plain),
@@ -62,6 +64,14 @@ private func groupHeadline(
     ? "quorum (a master needs a majority)" : "\(group.safety) (a partition can cause split brain)"
   lines.append(canvas.paint("safety: \(safety); preempt: \(preempt)", .faint))
   return lines
+}
+
+extension StatusReport {
+  fileprivate func criticalLines(of group: GroupReport) -> [String] {
+    var single: StatusReport = self
+    single.groups = [group]
+    return Headline(single).criticalLines
+  }
 }
 
 private func addressTable(_ group: GroupReport, on node: String) -> Table {
@@ -189,13 +199,14 @@ private func hookTable(_ hooks: [HookReport], at now: Timestamp) -> Table {
 
 /// The obstacles or the last move, and then the events of that move.
 ///
-/// - Parameter status: Tells whether the master was elected at start.
+/// - Parameter status: Tells whether the group is in a critical state, and whether its master was elected at start.
 func whyText(_ report: WhyReport, outage: OutageHeadline? = nil, status: StatusReport? = nil, on canvas: Canvas)
   -> String
 {
   let headline: String = status?.plain(report.headline, about: report.group) ?? report.headline
   let obstacles: [String] = [report.group].obstacleLines
-  var lines: [String] = (outage?.lines ?? []).map { canvas.paint($0, .bad) }
+  let verdict: [String] = outage?.lines ?? status?.criticalLines(of: report.group) ?? []
+  var lines: [String] = verdict.map { canvas.paint($0, .bad) }
   lines += obstacles.isEmpty ? [canvas.paint(headline, .title)] : obstacles
   lines += report.notes.map(\.withPlainStates)
   let events: [EventRecord] = report.sinceLastMove
