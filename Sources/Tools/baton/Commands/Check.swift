@@ -15,16 +15,15 @@ struct Check: ParsableCommand {
       Errors are reported with line and column, and the exit status is 5. For a valid file, prints the failover \
       times. Warnings mark settings that are valid but probably unintended.
 
-      The key file and the files that probes need are checked too. On the host that the file is for, so are \
-      interfaces, addresses, programs, sysctls and the firewall. To check a file on another machine, use --without-key \
-      and --node.
+      The key file and the files that probes need are checked too. Without --node, so are this host's interfaces, \
+      addresses, programs, sysctls and firewall. To check a file on another machine, use --without-key and --node.
       """
   )
 
   @Argument(help: "The configuration file.", completion: .file(extensions: ["yaml", "yml"]))
   var file: String = LocalConfiguration.usualPath
 
-  @Option(help: ArgumentHelp("Check as this node, regardless of the host name.", valueName: "node"))
+  @Option(help: ArgumentHelp("Check the file as this node, and do not check this host.", valueName: "node"))
   var node: String?
 
   @Flag(help: "Skip the key file and the files that probes need.")
@@ -41,7 +40,9 @@ struct Check: ParsableCommand {
       let configuration = try Self.examine(file, node: node, withoutKey: withoutKey)
       let report = ConfigurationReport(configuration, tick: NodeConfiguration.kernelTick)
       let count: Int = configuration.warnings.count
-      let verdict = "\(file) is valid\(count == 0 ? "" : ", with " + counted(count, "warning"))."
+      let verdict: String =
+        "\(file) is valid\(count == 0 ? "" : ", with " + counted(count, "warning"))."
+        + (node == nil ? "" : " With --node, the host is not checked.")
       let summary = FailoverSummary(report)
       Terminal.say(([verdict] + summary.lines + (verbose ? [] : summary.cautions)).joined(separator: "\n") + "\n")
       Terminal.complain(configuration.warnings.map(\.description))

@@ -35,7 +35,8 @@ enum Terminal {
 
   /// Writes a complaint and what to do about it to standard error.
   static func complain(_ message: String, hint: String? = nil) {
-    complain(["baton: \(message)"] + (hint.map { ["hint: \($0)"] } ?? []))
+    let lines: [String] = ["baton: \(message)"] + (hint.map { ["hint: \($0)"] } ?? [])
+    complain(isatty(STDERR_FILENO) == 1 ? lines.map(canvas.wrap) : lines)
   }
 
   /// Writes lines that say themselves what they are about to standard error.

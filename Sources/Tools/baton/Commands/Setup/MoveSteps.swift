@@ -38,9 +38,12 @@ struct MoveSteps {
     let listening: Duration = max(settings.timing.detectionTime(), settings.startupDelay)
     let seconds = Int((listening / .seconds(1)).rounded(.up))
     return [
-      "  1. on all hosts but the master   systemctl disable --now keepalived",
-      "  2. on the master                 systemctl disable --now keepalived; systemctl enable --now batond",
-      "  3. on all others                 systemctl enable --now batond",
+      "  1. on all hosts but the master",
+      "      systemctl disable --now keepalived",
+      "  2. on the master",
+      "      systemctl disable --now keepalived; systemctl enable --now batond",
+      "  3. on all others",
+      "      systemctl enable --now batond",
       "Step 2 causes an outage of about \(seconds) s. The guide \"From keepalived\" shows a way without one.",
     ]
   }
