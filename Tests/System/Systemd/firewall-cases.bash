@@ -104,6 +104,8 @@ resets_at_handover() {
   hands_over lab_on alpha baton handover web
   within 15 grep ^reconnected "$LAB/client"
   is_master beta
+  # A manual handover outlasts the restarts with which the next case begins.
+  lab_on beta baton handover web --to alpha
 }
 
 # Only beta's tickles can reach the client, so they must pass beta's firewall.
