@@ -320,7 +320,7 @@ benchmark: $(BUILD_PROGRAMS) needs-benchmark
 
 ## Measures virtual services beside keepalived's in a virtual machine. Takes half an hour.
 measure-balancing: $(BUILD_DEB) needs-kernel
-	KERNEL_LAB_SECONDS=3600 Tests/System/Kernel/run $(SUITE) $(DEB) "$(CASES)" balancing
+	Tests/System/Kernel/run $(SUITE) $(DEB) "$(CASES)" balancing
 
 ## Counts the moves that a crashing service causes, beside keepalived's. Takes five minutes.
 # DURATION=SECONDS sets another time.
