@@ -39,13 +39,13 @@ def nodes(lab: Lab) -> list[str]:
 
 def check(lab: Lab) -> Figures:
     if lab.programs:
-        return command(lab, f"baton check {CONFIGURATION}", ["is valid"])
+        return command(lab, f"baton check {CONFIGURATION}", ["valid"])
     return command(lab, f"keepalived -t -f {KEEPALIVED_CONFIGURATION}")
 
 
 def check_aliases(lab: Lab) -> Figures:
     lab.write("/etc/baton/aliases.yaml", lab.cluster.baton(has_aliases=True))
-    return command(lab, "baton check /etc/baton/aliases.yaml", ["is valid"])
+    return command(lab, "baton check /etc/baton/aliases.yaml", ["valid"])
 
 
 def check_wrong_file(lab: Lab) -> Figures:

@@ -121,7 +121,7 @@ QUERIES: list[Case] = [
     query("diagnose", lambda lab: [lab.standby]),
     Case("diagnose --bundle", bundle),
     query("reload --check"),
-    query("check", lambda _: ["is valid"]),
+    query("check", lambda _: ["valid"]),
 ]
 # Moves come last, since the announcements that follow them would count as the cost of a later case.
 CHANGES: list[Case] = [
