@@ -233,6 +233,14 @@ extension BatonTests {
       }
     }
 
+    @Test("An error fits the terminal, also when the output is redirected")
+    func narrowTerminal() throws {
+      let command = "stty cols 40 rows 24; \(BatonTests.programs)/baton status --runtime-directory /nowhere >/dev/null"
+      let output = try Tool.run(["timeout", "10", "sh", "-c", "script -qc '\(command)' /dev/null </dev/null"])
+      #expect(output.contains("batond is not running"))
+      #expect(output.split(whereSeparator: \.isNewline).allSatisfy { $0.count <= 40 }, "\(output)")
+    }
+
     @Test("check ends with 0 for a right file, and with 5 for a wrong one, naming every mistake")
     func check() throws {
       try Cluster.inLab { pair in

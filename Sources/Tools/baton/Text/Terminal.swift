@@ -13,13 +13,13 @@ enum Terminal {
   static var canvas: Canvas {
     guard isInteractive else { return Canvas() }
     let isDumb = environment("TERM").map { $0 == "dumb" } ?? true
-    return Canvas(isColoured: environment("NO_COLOR") == nil && !isDumb, width: size?.columns)
+    return Canvas(isColoured: environment("NO_COLOR") == nil && !isDumb, width: size()?.columns)
   }
 
   /// Rows and columns; nil when they cannot be told.
-  static var size: (rows: Int, columns: Int)? {
+  static func size(of descriptor: Int32 = STDOUT_FILENO) -> (rows: Int, columns: Int)? {
     var size = winsize()
-    guard ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0, size.ws_row > 0 else { return nil }
+    guard ioctl(descriptor, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0, size.ws_row > 0 else { return nil }
     return (Int(size.ws_row), Int(size.ws_col))
   }
 
@@ -36,7 +36,7 @@ enum Terminal {
   /// Writes a complaint and what to do about it to standard error.
   static func complain(_ message: String, hint: String? = nil) {
     let lines: [String] = ["baton: \(message)"] + (hint.map { ["hint: \($0)"] } ?? [])
-    complain(isatty(STDERR_FILENO) == 1 ? lines.map(canvas.wrap) : lines)
+    complain(lines.map(Canvas(width: size(of: STDERR_FILENO)?.columns).wrap))
   }
 
   /// Writes lines that say themselves what they are about to standard error.
@@ -85,7 +85,7 @@ enum Screen {
   /// Shows `text`, which ends with a line end, from the top: as many of its lines as fit.
   static func show(_ text: String) {
     let canvas: Canvas = Terminal.canvas
-    let (rows, columns): (Int, Int) = Terminal.size ?? (.max, .max)
+    let (rows, columns): (Int, Int) = Terminal.size() ?? (.max, .max)
     let lines: [Substring] = canvas.printable(painted: canvas.wrap(text)).split(
       separator: "\n",
       omittingEmptySubsequences: false
