@@ -11,7 +11,9 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     let node: WireID
     /// Nil if it began before this agent did.
     let since: Instant?
-    /// The probes that failed soon after it began.
+    /// The probes that have passed since it began. The VIP does not explain a failure that the node had already.
+    var passed: Set<String> = []
+    /// Those of them that failed soon after it began.
     var failed: Set<String> = []
     /// Those of them for which the node has had evidence of clients or a hook.
     var explained: Set<String> = []
@@ -83,9 +85,11 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     for (index, probe) in health.probes.enumerated() where probe.specification.canFollowVIP {
       let name: String = probe.specification.name
       let hasRisen: Bool = isHere && probe.judgement.hasRisen
+      if table.state(of: index, on: master) == .passing { current?.passed.insert(name) }
       let isFailing: Bool = table.state(of: index, on: master) == .failing && !shared.contains(name)
+      let isNew: Bool = isFailing && isSoon(pass.now) && current?.passed.contains(name) == true
       // Load does not make a service stop listening, so without hooks a refusal is a plain crash.
-      if isFailing, isSoon(pass.now), hasHooks || table.verdict(of: index, on: master) != .refused {
+      if isNew, hasHooks || table.verdict(of: index, on: master) != .refused {
         current?.failed.insert(name)
         if hasEvidence { current?.explained.insert(name) }
       }
