@@ -85,8 +85,9 @@ struct FollowingFailures: Hashable, Codable, Sendable {
     for (index, probe) in health.probes.enumerated() where probe.specification.canFollowVIP {
       let name: String = probe.specification.name
       let hasRisen: Bool = isHere && probe.judgement.hasRisen
-      if table.state(of: index, on: master) == .passing { current?.passed.insert(name) }
-      let isFailing: Bool = table.state(of: index, on: master) == .failing && !shared.contains(name)
+      let state: RiseFall.State = table.state(of: index, on: master)
+      if state == .passing { current?.passed.insert(name) }
+      let isFailing: Bool = state == .failing && !shared.contains(name)
       let isNew: Bool = isFailing && isSoon(pass.now) && current?.passed.contains(name) == true
       // Load does not make a service stop listening, so without hooks a refusal is a plain crash.
       if isNew, hasHooks || table.verdict(of: index, on: master) != .refused {
