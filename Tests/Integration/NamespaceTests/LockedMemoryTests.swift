@@ -7,7 +7,8 @@ import Testbed
 import Testing
 
 extension BatonTests {
-  @Suite("Locked memory")
+  // The sanitizers replace mlock and mlockall with functions that lock nothing and succeed.
+  @Suite("Locked memory", .disabled(if: BatonTests.isSanitized))
   struct LockedMemoryTests {
     private static let note = "memory is not locked"
 

@@ -38,9 +38,7 @@ extension ProbeTests {
       #expect("\(outcome)" == "exited with status 2: lag is 12 s")
     }
 
-    // Under the thread sanitizer, a fork of many threads takes longer than the tests wait.
-    @Test(.disabled(if: getenv("BATON_SANITIZER").map { String(cString: $0) } == "thread"))
-    func aProgramThatIsNotThereSaysSo() async throws {
+    @Test func aProgramThatIsNotThereSaysSo() async throws {
       var missing = probe("")
       missing.kind = .exec(ExecProbe(arguments: ["/nowhere/check"], user: "root"))
       #expect(try await outcome(missing) == .unmet("start /nowhere/check: ENOENT (No such file or directory)"))

@@ -10,7 +10,6 @@ import Testing
 @Suite("Commands", .timeLimit(.minutes(5)))
 struct CommandTests {
   private static let isRoot = geteuid() == 0
-  private static let sanitizer = getenv("BATON_SANITIZER").map { String(cString: $0) }
   private static let nobody = try? UserDatabase(path: UserDatabase.systemPath).user("nobody")
 
   /// Runs a script to its end, as the user of this process unless told otherwise, or stops it after a while.
@@ -112,8 +111,7 @@ struct CommandTests {
     #expect(await run(command).words == "ran")
   }
 
-  // Under the thread sanitizer, a fork of many threads takes longer than the tests wait.
-  @Test("What cannot be started says why", .disabled(if: sanitizer == "thread"))
+  @Test("What cannot be started says why")
   func refusal() async {
     let own = "\(geteuid()):\(getegid())"
     let missing = await run(Invocation(arguments: ["/nowhere/check"], user: own))
