@@ -62,6 +62,11 @@ extension Link {
   /// All names by which it can be called.
   package var names: [String] { [name] + otherNames }
 
+  /// Whether it is there for a virtual MAC address, but is set down or has another address.
+  package var needsRepair: Bool {
+    mark.map { !isAdministrativelyUp || hardwareAddress != $0.interface.hardwareAddress } ?? false
+  }
+
   /// The interfaces in the network namespace of the calling thread.
   package static func all() throws(SystemError) -> [Link] {
     do throws(Errno) {

@@ -86,18 +86,24 @@ final class Neighbours: HostService {
     return (addresses.filter { $0.address.family == .v4 }, addresses.filter { $0.address.family == .v6 })
   }
 
+  /// The next slot also waits until the kernel has sent this one. A frame can be slow, since it is copied to each macvlan,
+  /// and address changes would wait behind the backlog.
   private func awaitSlot(for driver: NodeDriver) {
     guard !isPaced else { return }
     isPaced = true
     let bound = NIOLoopBound((neighbours: self, driver: driver), eventLoop: driver.eventLoop)
-    driver.eventLoop.scheduleTask(in: .nanoseconds(AnnouncementQueue.slot.nanoseconds)) {
-      let (neighbours, driver) = bound.value
-      neighbours.isPaced = false
-      let rounds: [AnnouncementQueue.Round]? = neighbours.queue.nextSlot()
-      for round in rounds ?? [] { neighbours.send(round, isBrief: false, for: driver) }
-      neighbours.sendWaitingFrames(for: driver)
-      if rounds != nil || !neighbours.arpQueue.isEmpty { neighbours.awaitSlot(for: driver) }
+    let next: NIODeadline = driver.eventLoop.now + .nanoseconds(AnnouncementQueue.slot.nanoseconds)
+    kernel.perform {
+      bound.eventLoop.scheduleTask(deadline: next) { bound.value.neighbours.startSlot(for: bound.value.driver) }
     }
+  }
+
+  private func startSlot(for driver: NodeDriver) {
+    isPaced = false
+    let rounds: [AnnouncementQueue.Round]? = queue.nextSlot()
+    for round in rounds ?? [] { send(round, isBrief: false, for: driver) }
+    sendWaitingFrames(for: driver)
+    if rounds != nil || !arpQueue.isEmpty { awaitSlot(for: driver) }
   }
 
   private func sendWaitingFrames(for driver: NodeDriver) {

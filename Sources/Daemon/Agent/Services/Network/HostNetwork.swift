@@ -21,7 +21,7 @@ final class HostNetwork {
   /// Tracks whether the node's own heartbeat addresses are usable on this host.
   private(set) var own = OwnAddresses()
   /// The results of address changes that have not yet been passed to the node.
-  private let answers = BatchQueue<Answer>()
+  private var answers = BatchQueue<Answer>()
   private var reading = Reading.none
   /// Whether any group has routes. The kernel drops them with their interface, without an event.
   private var hasRoutes = false
@@ -159,7 +159,7 @@ final class HostNetwork {
       switch event {
       case .link(let link):
         view.take(link)
-        mayNeedRoutes = mayNeedRoutes || hasRoutes || link.mark != nil
+        mayNeedRoutes = mayNeedRoutes || hasRoutes || link.needsRepair
         // A lost link is reported first, since a group that loses a VIP checks whether this node is still reachable. A
         // link that has just come up may not work yet.
         if !link.isUp { reportReach(to: driver) }
@@ -242,6 +242,8 @@ final class HostNetwork {
   func readTables(for driver: NodeDriver) {
     guard reading == .none else { return reading = .outdated }
     reading = .underWay
+    // The answer to a later addition must not join an earlier batch and overtake this reading, which lacks its VIPs.
+    answers = BatchQueue()
     let bound = NIOLoopBound((network: self, driver: driver), eventLoop: driver.eventLoop)
     let indexes = Set<Int32>(view.links.keys)
     kernel.perform { [kernel, journal] in
