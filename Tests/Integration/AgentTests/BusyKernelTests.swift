@@ -55,7 +55,7 @@ struct BusyKernelTests {
     loop.execute { [self] in
       Neighbours(kernel, journal).announce(vips, of: DriverStage.group, isFirst: false, for: driver(for: vips))
     }
-    try loop.scheduleTask(in: .nanoseconds(AnnouncementQueue.slot.nanoseconds * 5)) {}.futureResult.wait()
+    try loop.scheduleTask(in: TimeAmount(AnnouncementQueue.slot * 5)) {}.futureResult.wait()
     // The slots that are queued by now find a lease, and later ones do not.
     kernel.perform { [kernel] in kernel.deadline = nil }
     mayGoOn.signal()

@@ -92,7 +92,7 @@ final class Neighbours: HostService {
     guard !isPaced else { return }
     isPaced = true
     let bound = NIOLoopBound((neighbours: self, driver: driver), eventLoop: driver.eventLoop)
-    let next: NIODeadline = driver.eventLoop.now + .nanoseconds(AnnouncementQueue.slot.nanoseconds)
+    let next: NIODeadline = driver.eventLoop.now + TimeAmount(AnnouncementQueue.slot)
     kernel.perform {
       bound.eventLoop.scheduleTask(deadline: next) { bound.value.neighbours.startSlot(for: bound.value.driver) }
     }

@@ -203,7 +203,7 @@ final class VIPPinger: HostService {
     guard session != nil else { return }
     session?.poll?.cancel()
     let bound = NIOLoopBound((pinger: self, driver: driver), eventLoop: driver.eventLoop)
-    session?.poll = driver.eventLoop.scheduleTask(in: .nanoseconds(delay.nanoseconds)) {
+    session?.poll = driver.eventLoop.scheduleTask(in: TimeAmount(delay)) {
       bound.value.pinger.look(for: bound.value.driver)
     }
   }

@@ -256,7 +256,7 @@ final class NodeDriver: HeartbeatReceiver {
     requests.awaitSettling(at: clock(), answer)
     handle(.maintenance(on: on, until: span.map { clock() + $0 }))
     // A timer ensures the answer, since no further input may arrive to trigger it.
-    eventLoop.scheduleTask(in: .nanoseconds(OperatorRequests.settleTimeout.nanoseconds)) { [bound] in
+    eventLoop.scheduleTask(in: TimeAmount(OperatorRequests.settleTimeout)) { [bound] in
       bound.value.requests.settle(bound.value.status)
     }
   }
